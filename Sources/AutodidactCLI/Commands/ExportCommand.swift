@@ -11,7 +11,7 @@ struct ExportCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "export", abstract: "Export a run's model, its notes, its written problems, or its episodes as a data set.",
         discussion: """
-            The model is the incumbent, with an adapter merged into it: a folder for transformers, or a GGUF file for llama.cpp and \
+            The model is the run's result, with any adapter merged in: a folder for transformers, or a GGUF file for llama.cpp and \
             Ollama. Adapters are folders that PEFT loads. All carry the chat template, stop tokens and sampling settings with which the \
             run was measured. Folders also hold README.md, a model card with the evidence, and autodidact-lineage.json. A GGUF file is \
             read back and compared with the run's weights on held-out problems. Weights that a service trained are fetched from there. \
@@ -20,6 +20,8 @@ struct ExportCommand: AsyncParsableCommand {
             Episodes are JSON lines with the columns that TRL expects: conversations if the model was prompted with its chat template, \
             else plain text. Unjudged episodes, held-out and sealed problems, and generations that failed safety or were rolled back are \
             never among them.
+
+            Each output is written in a hidden folder, .NAME.partial, and renamed when all are complete.
             """)
 
     @Argument(help: "The id of a run or an improvement, a prefix of one, or 'last'.")
@@ -28,13 +30,22 @@ struct ExportCommand: AsyncParsableCommand {
     @Option(help: ArgumentHelp("Write the model into this new folder.", valueName: "dir"))
     var model: String?
 
-    @Option(help: ArgumentHelp("Write the model as this new GGUF file, and a Modelfile for Ollama beside it.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "Write the model as this new GGUF file, and a Modelfile for Ollama beside it. It is checked on 4 to 200 problems, "
+                + "for about 20 seconds, and discarded if over a tenth of the prompts have other tokens, logprobs differ by over "
+                + "0.5 nats a token, or it loses over a fifth of the problems and more than three. A judge model is not asked.",
+            valueName: "file"))
     var gguf: String?
 
     @Option(help: ArgumentHelp("The number format of the GGUF file: q8_0 or bf16. (default: q8_0)", valueName: "type"), transform: choice)
     var ggufType: GGUFPrecision?
 
-    @Option(help: ArgumentHelp("Write the adapter into this new folder, for PEFT.", valueName: "dir"))
+    @Option(
+        help: ArgumentHelp(
+            "Write the adapter into this new folder, for PEFT. Load AutoTokenizer and GenerationConfig from this folder too, "
+                + "since PEFT takes those of the base.",
+            valueName: "dir"))
     var adapter: String?
 
     @Option(help: ArgumentHelp("Write the notes to this new file, as Markdown that you can edit.", valueName: "file"))
@@ -44,7 +55,7 @@ struct ExportCommand: AsyncParsableCommand {
         help: ArgumentHelp("Write the problems that the run's models wrote to this new file, as the rows of a task.", valueName: "file"))
     var problems: String?
 
-    @Option(help: ArgumentHelp("Write this companion of the run, such as critic or peer-1, in place of its incumbent.", valueName: "name"))
+    @Option(help: ArgumentHelp("Write this companion of the run, such as critic or peer-1, in place of its model.", valueName: "name"))
     var role: String?
 
     @Option(

@@ -10,10 +10,10 @@ import Tensors
 
 struct ServeCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "serve", abstract: "Serve a run's incumbent, or any model, over the OpenAI API.",
+        commandName: "serve", abstract: "Serve a run's result, or any model, over the OpenAI API.",
         discussion: """
             Answers /v1/models, /v1/completions, /v1/chat/completions and /v1/responses until it is interrupted; open requests are \
-            then answered first. Parameters that docs/SERVING.md does not list are refused, never ignored.
+            then answered first. Parameters that docs/reference/routes.md does not list are refused, never ignored.
 
             With --learn it learns from its use: try 'autodidact serve seedling --learn --task arithmetic'.
             """)
@@ -35,10 +35,16 @@ struct ServeCommand: AsyncParsableCommand {
         name: .customLong("adapter"),
         help: ArgumentHelp(
             "Serve the model with this adapter, a directory in PEFT's format. As NAME=DIR it can be repeated, and each request chooses "
-                + "an adapter by its 'model', or mixes some by 'adapters'.", valueName: "[name=]dir"))
+                + "an adapter by its 'model', or mixes some by 'adapters'. "
+                + "Names are unique and have letters, digits and ._-: only; an existing path is never read as NAME=DIR. Named "
+                + "adapters need a local --model, and exclude unnamed ones and --learn.", valueName: "[name=]dir"))
     var adapters: [String] = []
 
-    @Option(help: ArgumentHelp("Put these notes into the prompts, in place of a run's own.", valueName: "file"))
+    @Option(
+        help: ArgumentHelp(
+            "Put these notes into the prompts, in place of a run's own. Notes that exceed --context are left out, and "
+                + "/v1/completions gets none. Unlike in a test, a local model is not held to a task's labels.",
+            valueName: "file"))
     var notes: String?
 
     @Option(help: ArgumentHelp("The model's name for clients. (default: the run's id, or the last part of the model's name)"))
@@ -50,7 +56,9 @@ struct ServeCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "A sentence encoder for /v1/embeddings, by which --learn finds entries by meaning: a name of the hub such as "
-                + "sentence-transformers/all-MiniLM-L6-v2, a directory, or openai+URL#MODEL.", valueName: "model"))
+                + "sentence-transformers/all-MiniLM-L6-v2, a directory, or openai+URL#MODEL. "
+                + "An endpoint is sent all questions. If the encoder fails after the start, the memory gives only exact matches.",
+            valueName: "model"))
     var embeddings: String?
 
     @OptionGroup var attempts: AttemptOptions

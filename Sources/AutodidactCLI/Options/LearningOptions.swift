@@ -23,7 +23,8 @@ struct LearningOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "Judge answers by this task, and test new weights on it: one of 'autodidact tasks', or a file; --solver takes its tests and "
-                + "examples from it too. (default: users' feedback)"
+                + "examples from it too. Rows that the weights know keep their splits; for notes, an overlap gives a warning. "
+                + "(default: users' feedback)"
         ))
     var task: String?
 
@@ -35,7 +36,8 @@ struct LearningOptions: ParsableArguments {
     @Option(
         parsing: .upToNextOption,
         help: ArgumentHelp(
-            "Tasks that learning must not make the model forget, such as arithmetic or countdown:1. (default: those of its card)",
+            "Tasks that learning must not make the model forget, such as arithmetic or countdown:1. They are rehearsed and tested. "
+                + "(default: those of its card, if the model was pretrained by this program)",
             valueName: "task[:level]"))
     var retain: [String] = []
 
@@ -55,14 +57,20 @@ struct LearningOptions: ParsableArguments {
     @Option(
         name: .customLong("learn-calls"),
         help: ArgumentHelp(
-            "The most calls of one round to a model at an endpoint. (default: \(LearningRequest.defaultCalls))", valueName: "count"),
+            "The most calls of one round to a model at an endpoint, across restarts. Probes and retries count, a judge's calls do not, "
+                + "and up to half are kept for the gate. (default: \(LearningRequest.defaultCalls))", valueName: "count"),
         transform: WholeNumber.reader(LearningRequest.callCounts))
     var calls: Int?
 
     @Flag(name: .customLong("no-memory"), help: "Do not use remembered answers for equal or similar questions.")
     var isWithoutMemory = false
 
-    @Flag(name: .customLong("private-memory"), help: "Let feedback serve only the 'user' who gave it, and never train the weights.")
+    @Flag(
+        name: .customLong("private-memory"),
+        help: ArgumentHelp(
+            "Let feedback serve only the 'user' who gave it, and never train the weights. Requests must name a user to get "
+                + "feedback, and no other user can give it. Earlier entries then serve only the users who taught them, and notes "
+                + "learned from users are removed. Private entries stay private without this flag."))
     var isPrivate = false
 
     @Option(

@@ -67,7 +67,9 @@ struct ServeOptions: ParsableArguments {
     var bodyKiB = defaults.bodyKiB
 
     @Option(
-        help: ArgumentHelp("Time that open requests may take at shutdown. (default: \(defaults.drainSeconds))", valueName: "seconds"),
+        help: ArgumentHelp(
+            "Time that open requests may take at shutdown; if any is cut, the exit code is 1. A second signal stops at once. "
+                + "(default: \(defaults.drainSeconds))", valueName: "seconds"),
         transform: WholeNumber.reader(0...CountLimits.items))
     var drain = defaults.drainSeconds
 
