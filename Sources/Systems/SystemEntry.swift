@@ -41,7 +41,7 @@ public struct SystemEntry: Sendable {
     public var file: String {
         if let statedFile { return statedFile }
         if let recipe { return recipe.file() }
-        guard let study else { return "docs/RECIPES.md" }
+        guard let study else { return "docs/guides/methods.md" }
         return "Sources/Systems/\(family)/\("\(type(of: study))".replacing("Study", with: "")).swift"
     }
 

@@ -271,7 +271,7 @@ struct AtlasPageTests {
             let isCopied = record.arms.contains { $0.low == $0.high && $0.estimate != 0 }
             #expect(record.hasEarlierVerdict || !isCopied, "\(record.slug)")
         }
-        let page = Self.root.appendingPathComponent("docs/ATLAS.md")
+        let page = Self.root.appendingPathComponent("docs/reference/atlas.md")
         let files = try AtlasFile.all(for: records, users: users, runs: runs, folder: folder, page: page)
         for file in files {
             let isCurrent = try String(contentsOf: file.url, encoding: .utf8) == file.text
@@ -280,7 +280,8 @@ struct AtlasPageTests {
                 #expect(FileManager.default.fileExists(atPath: target), "\(file.url.lastPathComponent) links to \(target)")
             }
         }
-        let present = try ["Atlas", "Atlas/use", "docs/" + AtlasPage.plotFolder].map(Self.root.appendingPathComponent).flatMap { folder in
+        let folders = ["Atlas", "Atlas/use", "docs/reference/" + AtlasPage.plotFolder]
+        let present = try folders.map(Self.root.appendingPathComponent).flatMap { folder in
             try FileManager.default.contentsOfDirectory(atPath: folder.path).map { folder.appendingPathComponent($0).path }
         }
         let orphans = Set(present.filter { $0.hasSuffix(".md") || $0.hasSuffix(".svg") }).subtracting(files.map(\.url.path))

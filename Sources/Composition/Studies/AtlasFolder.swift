@@ -9,6 +9,8 @@ import Texts
 public struct AtlasFolder: Sendable {
     package static let defaultName = "Atlas"
     package static let defaultPage = "docs/ATLAS.md"
+    /// The page in the manual, which takes the place of `defaultPage` if it exists.
+    package static let manualPage = "docs/reference/atlas.md"
 
     /// The folder of the records and cards.
     public let folder: URL
@@ -18,11 +20,14 @@ public struct AtlasFolder: Sendable {
 
     /// The Atlas in the folder `output`, by default `Atlas`.
     ///
-    /// - Parameter page: The path of the page; nil for `ATLAS.md` in `output`, or `docs/ATLAS.md` if both are nil.
+    /// - Parameter page: The path of the page; nil for `ATLAS.md` in `output`. If both are nil, it is `docs/reference/atlas.md` if that
+    ///   exists, else `docs/ATLAS.md`.
     public init(output: String? = nil, page: String? = nil, disk: any Disk = World.system.disk) {
         self.disk = disk
         folder = URL(fileURLWithPath: output ?? Self.defaultName).standardizedFileURL
-        let standard = output == nil ? URL(fileURLWithPath: Self.defaultPage) : folder.appendingPathComponent("ATLAS.md")
+        let inManual = URL(fileURLWithPath: Self.manualPage).standardizedFileURL
+        let usual = disk.exists(inManual) ? inManual : URL(fileURLWithPath: Self.defaultPage)
+        let standard = output == nil ? usual : folder.appendingPathComponent("ATLAS.md")
         self.page = (page.map { URL(fileURLWithPath: $0) } ?? standard).standardizedFileURL
     }
 

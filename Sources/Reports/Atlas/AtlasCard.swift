@@ -64,9 +64,9 @@ public enum AtlasCard {
         let use = system.ownUse
         var sentences = use.remarks
         if use.rows == .goals {
-            sentences.append("Protocols and examples: [AGENTS](../docs/AGENTS.md).")
+            sentences.append("Protocols and examples: [Agents](../docs/guides/agents.md).")
         } else if use.files != nil {
-            sentences.append("Tables, verifiers and environments: [NUMBERS](../docs/NUMBERS.md), [FIT](../docs/FIT.md).")
+            sentences.append("Tables, verifiers and environments: [Numbers](../docs/guides/numbers.md).")
         } else if use.rows != nil {
             sentences.append("Rows, verifiers and an example: [OwnTask](../Examples/OwnTask/README.md).")
         }
@@ -74,7 +74,8 @@ public enum AtlasCard {
             sentences.append("Answers are read by the gate alone; the recipe learns without them.")
         }
         let parts = ["## On your own rows", use.commands.isEmpty ? "" : "```sh\n\(use.script)\n```", sentences.joined(separator: " ")]
-        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
+        let notes: [String] = [UsageNotes.bySlug[system.slug] ?? ""]
+        return (parts + notes).filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 
     private static func result(_ record: StudyRecord, page: String) -> String {
@@ -186,7 +187,7 @@ public enum AtlasCard {
         return """
             ## Metrics
 
-            The recipe recorded these metrics in the study. [METRICS](../docs/METRICS.md) lists healthy values and remedies.
+            The recipe recorded these metrics in the study. The [reference](../docs/reference/metrics.md) lists healthy values and remedies.
 
             \((["| name | unit | how to read it |\n|---|---|---|"] + rows).joined(separator: "\n"))
             """

@@ -86,7 +86,7 @@ extension AtlasPage {
             Simulated users ask a served `\(cell(users.model))` for the results of sums. They need the answers in a format that the model \
             does not know, and after half of the requests in a second one. They give feedback on \(whole(users.feedback)) of the answers, \
             and \(whole(users.falseFeedback)) of that is false (\(people)). Each arm is a separate server that gets the same \
-            \(counted(users.requests, "request")). [LEARNING](../../docs/LEARNING.md) explains how a server learns, and the \
+            \(counted(users.requests, "request")). A [guide](../../docs/guides/learning.md) explains how a server learns, and the \
             [Atlas](\(page)) lists the studies.
             """,
             armTable(users)

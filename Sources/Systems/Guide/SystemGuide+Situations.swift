@@ -1,5 +1,5 @@
 // Recommendations follow the Atlas and the manual's measurements: a plain baseline comes first if no system has beaten it.
-// Every system needs a place here, and docs/RECIPES.md repeats the recommendations; SystemGuideTests checks both.
+// Every system needs a place here, which SystemGuideTests checks. Scripts/reference writes docs/reference/systems.md from it.
 extension SystemGuide {
     /// The situations in which the weights of a language model are trained.
     static let training = [answers, verifier, fewRows, prompts, preferences, agent]
@@ -15,19 +15,19 @@ extension SystemGuide {
         "answers", "rows with labels or answers",
         [
             Goal(
-                "accuracy", "a better model", page: "IMPROVE", start: improve, recommended: ["sft", "online-rft", "teach"],
+                "accuracy", "a better model", page: "guides/improve", start: improve, recommended: ["sft", "online-rft", "teach"],
                 others: ["amft", "infinite-lr"], arguments: ["teach": "run teach \(rows) --teacher TEACHER"]),
             Goal(
-                "correction", "a right second attempt", page: "ATTEMPTS", start: "eval \(rows) --attempts 3",
+                "correction", "a right second attempt", page: "guides/answering", start: "eval \(rows) --attempts 3",
                 recommended: ["correction-sft", "confidence-critique", "cycle"],
                 others: ["score", "ledex", "rise-recursive", "self", "evolve", "evoscale", "srpo", "pit", "scl"],
                 note: "On SQL, second attempts did not beat new samples at equal tokens, so measure first."),
             Goal(
-                "retraction", "a model that takes back wrong steps", page: "RETRACTION", recommended: ["sft", "isc", "s3c-math"],
+                "retraction", "a model that takes back wrong steps", page: "guides/answering", recommended: ["sft", "isc", "s3c-math"],
                 others: ["spoc", "four-habits", "lemma", "supercorrect"],
                 note: "In their studies, isc and s3c-math ended below plain fine-tuning."),
             Goal(
-                "judge", "a trained judge", page: "TRAINING_JUDGES", recommended: ["judge", "editscore"],
+                "judge", "a trained judge", page: "guides/checking", recommended: ["judge", "editscore"],
                 others: ["self-rationalization", "spct", "evopresent", "spc", "math-critique", "surgical-feedback", "reward-ranker"],
                 note: "On SQL, a small trained judge was not shown to beat a majority vote."),
         ])
@@ -36,18 +36,18 @@ extension SystemGuide {
         "verifier", "a program that checks responses",
         [
             Goal(
-                "accuracy", "a model that learns by practice", page: "RUNS", start: improve,
+                "accuracy", "a model that learns by practice", page: "guides/methods", start: improve,
                 recommended: ["expert-iteration", "grpo", "nft"], others: ["dpo", "kto", "sppo", "b-star", "reward-ranker"],
                 note: "The model must solve some problems already. improve takes tests or SQL results; run takes any --verifier."),
-            Goal("score", "higher partial credit", page: "VERIFIERS", recommended: ["raft", "copg"]),
+            Goal("score", "higher partial credit", page: "guides/checking", recommended: ["raft", "copg"]),
             Goal(
-                "balance", "several rewards at once", page: "REWARDS", recommended: ["grpo", "slim"],
+                "balance", "several rewards at once", page: "guides/checking", recommended: ["grpo", "slim"],
                 others: ["directional-preference", "onereward"], arguments: ["grpo": "run grpo \(rows) --reward short:0.3=brevity:300"]),
             Goal(
-                "steps", "credit for single steps", page: "RECIPES", recommended: ["expert-iteration", "m-star", "rest-mcts"],
+                "steps", "credit for single steps", page: "guides/methods", recommended: ["expert-iteration", "m-star", "rest-mcts"],
                 others: ["alphallm", "mcts-dpo", "per-step-dpo", "self-sampled-solutions", "rise-errors"]),
             Goal(
-                "curriculum", "practice at the right difficulty", page: "RECIPES", recommended: ["grpo", "xland"],
+                "curriculum", "practice at the right difficulty", page: "guides/methods", recommended: ["grpo", "xland"],
                 others: ["sec", "r2se", "c2-evo", "eva"]),
         ])
 
@@ -55,13 +55,13 @@ extension SystemGuide {
         "few-rows", "few answers, perhaps many rows without",
         [
             Goal(
-                "accuracy", "a better model", page: "IMPROVE", start: improve, recommended: ["sft", "pseudo-labels"],
+                "accuracy", "a better model", page: "guides/improve", start: improve, recommended: ["sft", "pseudo-labels"],
                 others: ["list", "self-reinforce", "cream"], note: "improve needs 40 rows with an answer."),
             Goal(
-                "labels", "to label only the rows that matter", page: "ASKING", start: "improve rows.csv --ask 400 --time 20m",
+                "labels", "to label only the rows that matter", page: "guides/improve", start: "improve rows.csv --ask 400 --time 20m",
                 recommended: ["aspl"], note: "With an encoder it beat random labels on BANKING77; with the model's own guesses it lost."),
             Goal(
-                "problems", "more problems, written by the model", page: "WRITING",
+                "problems", "more problems, written by the model", page: "guides/improve",
                 recommended: ["self-instruct", "self-code-align", "agent0"], others: ["eva", "c2-evo"],
                 note: "Written problems have helped only on SQL so far."),
         ])
@@ -70,17 +70,18 @@ extension SystemGuide {
         "prompts", "prompts without answers",
         [
             Goal(
-                "accuracy", "a better model", page: "VOTING", start: "run grpo --task prompts.jsonl --verifier vote:number --model DIR",
+                "accuracy", "a better model", page: "guides/improve",
+                start: "run grpo --task prompts.jsonl --verifier vote:number --model DIR",
                 recommended: ["internal-consistency", "ssr-zero", "sharpening"], others: ["evol-rl", "tsr", "self"],
                 note: "The recipes train without answers, but the gate needs some; a majority vote can supply them."),
-            Goal("peers", "models that teach each other", page: "PLAYERS", recommended: ["rlccf"], others: ["comas"]),
+            Goal("peers", "models that teach each other", page: "guides/methods", recommended: ["rlccf"], others: ["comas"]),
         ])
 
     private static let preferences = Situation(
         "preferences", "preferred and rejected responses",
         [
             Goal(
-                "alignment", "a model that follows them", page: "IMPROVE", start: "improve pairs.jsonl --time 20m",
+                "alignment", "a model that follows them", page: "guides/improve", start: "improve pairs.jsonl --time 20m",
                 recommended: ["dpo", "kto"], others: ["online-rlhf", "upo", "srpo", "pit", "onereward", "anyprefer", "rlhs"],
                 arguments: ["dpo": "run dpo \(rows) --preferences pairs.jsonl", "kto": "run kto \(rows) --preferences marked.jsonl"],
                 note: "Take dpo for pairs, and kto for single responses that are marked good or bad.")
@@ -90,7 +91,7 @@ extension SystemGuide {
         "agent", "an agent, an environment or tools",
         [
             Goal(
-                "success", "more successful episodes", page: "AGENTS", start: "improve goals.jsonl --agent ./agent.py --time 20m",
+                "success", "more successful episodes", page: "guides/agents", start: "improve goals.jsonl --agent ./agent.py --time 20m",
                 recommended: ["online-rft", "grpo", "remix", "next-search"],
                 others: ["spear", "agentgym", "agentevolver", "webevolver", "relic", "rlhs", "cradle", "reward-design"],
                 arguments: Dictionary(
@@ -98,10 +99,10 @@ extension SystemGuide {
                         ($0, "run \($0) --task goals.jsonl --agent ./agent.py --model DIR")
                     }), note: "For an environment, give --env in place of --agent; next-search needs an agent."),
             Goal(
-                "tools", "better use of tools", page: "TOOLS", start: "improve rows.csv --tools python --time 20m",
+                "tools", "better use of tools", page: "guides/agents", start: "improve rows.csv --tools python --time 20m",
                 recommended: ["cosc", "reseek", "symagent"], others: ["smart", "agent0-vl", "anyprefer"]),
             Goal(
-                "recovery", "wrong steps found or undone", page: "AGENTS", recommended: ["ti-prego", "ui-genie"],
+                "recovery", "wrong steps found or undone", page: "guides/agents", recommended: ["ti-prego", "ui-genie"],
                 others: ["agent-r", "gui-reflection", "swe-search"]),
         ])
 
@@ -109,7 +110,7 @@ extension SystemGuide {
         "api-model", "a model behind an API",
         [
             Goal(
-                "accuracy", "a better prompt", page: "NOTES", start: "improve rows.csv --model openai+URL#MODEL --calls 1000",
+                "accuracy", "a better prompt", page: "guides/prompts", start: "improve rows.csv --model openai+URL#MODEL --calls 1000",
                 recommended: ["notes", "auto-evolve", "droc"], others: ["cradle", "behavioural-science"],
                 arguments: Dictionary(
                     uniqueKeysWithValues: ["notes", "auto-evolve", "droc"].map {
@@ -121,10 +122,10 @@ extension SystemGuide {
         "users", "users who correct or rate answers",
         [
             Goal(
-                "learning", "a model that learns in use", page: "LEARNING", recommended: ["from-use", "ltm-omne"], others: ["imbue"],
+                "learning", "a model that learns in use", page: "guides/learning", recommended: ["from-use", "ltm-omne"], others: ["imbue"],
                 arguments: ["from-use": "serve --model DIR --learn", "ltm-omne": "serve --model DIR --learn"]),
             Goal(
-                "rules", "the same without training", page: "CORRECTIONS", recommended: ["droc", "feedback-markov"],
+                "rules", "the same without training", page: "guides/learning", recommended: ["droc", "feedback-markov"],
                 arguments: ["droc": "serve --model DIR --learn --learn-by rules"]),
         ])
 
@@ -132,48 +133,50 @@ extension SystemGuide {
         "model", "a trained model, or adapters",
         [
             Goal(
-                "accuracy", "better answers for more tokens", page: "SOLVING", start: "eval \(rows) --solver vote",
+                "accuracy", "better answers for more tokens", page: "guides/answering", start: "eval \(rows) --solver vote",
                 recommended: ["chemagent", "lyra", "tt-si"],
                 others: ["ltm-omne", "self-debug", "se-agent", "iterative-deepening", "rain", "cyberv", "srgen"],
                 note: "Small models did not beat a vote by checking or correcting themselves."),
             Goal(
-                "insight", "to know its strengths and faults", page: "ANALYSES", start: "eval \(rows)",
+                "insight", "to know its strengths and faults", page: "guides/measuring", start: "eval \(rows)",
                 recommended: ["p-true", "behavioural-science", "criticbench", "realcritic"],
                 others: ["correctbench", "generation-vs-choice", "instruction-tuning-shift"]),
-            Goal("skills", "adapters mixed or weighted", page: "ADAPTERS", recommended: ["rlg", "psec"], others: ["r2se"]),
-            Goal("safety", "refusals that last", page: "RUNS", recommended: ["misevolution", "self-redteam"]),
+            Goal("skills", "adapters mixed or weighted", page: "guides/serving", recommended: ["rlg", "psec"], others: ["r2se"]),
+            Goal("safety", "refusals that last", page: "background/guarantees", recommended: ["misevolution", "self-redteam"]),
         ])
 
     private static let table = Situation(
         "table", "a table of numbers",
         [
             Goal(
-                "generator", "new rows that score well", page: "NUMBERS", start: "pretrain denoiser --rows points.csv --output DIR",
+                "generator", "new rows that score well", page: "guides/numbers", start: "pretrain denoiser --rows points.csv --output DIR",
                 recommended: ["prdp", "alignprop"], note: "prdp asks your scoring program; alignprop learns from rows with scores."),
-            Goal("formula", "a formula for one column", page: "FIT", recommended: ["mate-choice-gp"]),
+            Goal("formula", "a formula for one column", page: "guides/numbers", recommended: ["mate-choice-gp"]),
         ])
 
     private static let stream = Situation(
         "stream", "rows of numbers in the order of time",
         [
             Goal(
-                "classifier", "a classifier that keeps up", page: "FIT", recommended: ["uer", "homeostatic", "reloop2"],
+                "classifier", "a classifier that keeps up", page: "guides/numbers", recommended: ["uer", "homeostatic", "reloop2"],
                 note: "Take uer if new classes arrive, and reloop2 for clicks. On drifting labels a constant rate has beaten homeostatic."),
             Goal(
-                "forecast", "long forecasts of a series", page: "FIT", recommended: ["svi"],
+                "forecast", "long forecasts of a series", page: "guides/numbers", recommended: ["svi"],
                 note: "Plain training has done as well or better; --set cleanShare=1 gives it."),
-            Goal("fairness", "predictions that serve every group", page: "FIT", recommended: ["groupwise-regret", "fair-one-sided"]),
-            Goal("matching", "items recommended to users", page: "FIT", recommended: ["online-matching"]),
+            Goal(
+                "fairness", "predictions that serve every group", page: "guides/numbers",
+                recommended: ["groupwise-regret", "fair-one-sided"]),
+            Goal("matching", "items recommended to users", page: "guides/numbers", recommended: ["online-matching"]),
         ])
 
     private static let simulator = Situation(
         "simulator", "a simulator, or its logs",
         [
             Goal(
-                "control", "a controller that learns by trying", page: "NUMBERS", recommended: ["spr", "reward-design", "sail"],
+                "control", "a controller that learns by trying", page: "guides/numbers", recommended: ["spr", "reward-design", "sail"],
                 note: "spr starts from nothing. After 'pretrain controller' on your logs, try grpo first; sail needs a denoiser."),
             Goal(
-                "offline", "a controller from logs alone", page: "FIT", recommended: ["a2pr", "hilp"],
+                "offline", "a controller from logs alone", page: "guides/numbers", recommended: ["a2pr", "hilp"],
                 note: "a2pr needs rewards in the logs; hilp needs none, and takes its goals later."),
         ])
 
@@ -181,9 +184,10 @@ extension SystemGuide {
         "papers", "no data, and an interest in the field",
         [
             Goal(
-                "overview", "a map of the field", page: "RECIPES", recommended: ["survey-self-evolving-agents", "survey-agent-evolution"]),
+                "overview", "a map of the field", page: "guides/methods",
+                recommended: ["survey-self-evolving-agents", "survey-agent-evolution"]),
             Goal(
-                "studies", "experiments that take no data of yours", page: "ATLAS", recommended: ["srum", "ta-lpg", "rediff"],
+                "studies", "experiments that take no data of yours", page: "reference/atlas", recommended: ["srum", "ta-lpg", "rediff"],
                 others: ["viper", "mcl", "systematic-neural-search"]),
         ])
 }
