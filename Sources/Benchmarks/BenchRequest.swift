@@ -154,7 +154,12 @@ public enum BenchWork: String, CaseIterable, Sendable, Codable {
 
 /// One figure of `autodidact bench`, with its roofline.
 public struct BenchMeasurement: Encodable, Sendable {
-    /// The figure's name, such as `train_tokens_per_s`.
+    /// The figure's name.
+    ///
+    /// The names are `train_tokens_per_s`, `sample_tokens_per_s` (at batch 1, 32, 64 and 512), `grpo_step_s`, `encode_mb_per_s`,
+    /// `sgemm_gflops`, `memory_gb_per_s` and `peak_rss_mb` (of training and of GRPO steps). `sandbox_programs_per_s` counts short
+    /// programs judged in sandboxes of their own, `batch` at once; it is not measured with `--only` or `--model`. `--work cores` gives
+    /// `adapter_train`, `prefill` and `sample`, each with the endings `_speedup` and `_parallelism`.
     public let name: String
     /// The model's name.
     public let model: String

@@ -1,4 +1,4 @@
-/// The metrics of a run; `docs/MONITORING.md` has the same table, and a test keeps the two in sync.
+/// The metrics of a run, from which `Scripts/reference` writes their table in the manual.
 ///
 /// Names, labels and meanings are stable.
 public enum RunMetric: String, CaseIterable, Sendable {

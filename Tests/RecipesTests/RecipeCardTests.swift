@@ -44,22 +44,27 @@ struct RecipeCardTests {
         #expect(!recipe.departures.isEmpty && recipe.departures.allSatisfy { $0.hasSuffix(".") && !$0.contains("\n") })
     }
 
-    @Test("a metric is explained once, and in METRICS")
-    func explanations() throws {
-        let text = try ["", "RECIPE_", "CORRECTION_", "SELF_PLAY_"].map { try Self.text("docs/\($0)METRICS.md") }.joined()
-        let metrics = MetricCard.shared + RecipeCatalogue.all.flatMap { $0.metrics }
-        #expect(Set(metrics.map(\.name)).count == metrics.count)
-        for metric in metrics {
-            // A critic's figures may be explained there under the policy's names.
-            let names = [metric.name, metric.name.replacing("critic/", with: "")]
-            #expect(names.contains { text.contains("`\($0)`") }, "\(metric.name)")
+    @Test("the notes on a system's use are on its card")
+    func usageNotes() throws {
+        for (slug, notes) in UsageNotes.bySlug {
+            let isShown = try Self.text("Atlas/\(slug).md").contains(notes)
+            #expect(isShown, "\(slug): run Scripts/reference")
         }
     }
 
-    @Test("what services add to a run is explained in METRICS, in the same units")
-    func served() throws {
-        let metrics = try Self.text("docs/METRICS.md")
-        for metric in MetricCard.served { #expect(metrics.contains("| `\(metric.name)` | \(metric.unit)"), "\(metric.name)") }
+    @Test("a metric is explained once")
+    func explanations() {
+        let metrics = MetricCard.shared + RecipeCatalogue.all.flatMap { $0.metrics }
+        #expect(Set(metrics.map(\.name)).count == metrics.count)
+    }
+
+    @Test("a metric keeps its healthy range in JSON, and is decoded without one")
+    func healthyRange() throws {
+        let card = MetricCard("a", "share", "b", healthy: "above 0", remedy: "more rows")
+        let fields = try JSONDecoder().decode([String: String].self, from: JSONEncoder().encode(card))
+        #expect(fields == ["name": "a", "unit": "share", "meaning": "b", "healthy": "above 0", "remedy": "more rows"])
+        let earlier = Data(#"{"name": "a", "unit": "share", "meaning": "b"}"#.utf8)
+        #expect(try JSONDecoder().decode(MetricCard.self, from: earlier) == MetricCard("a", "share", "b"))
     }
 
     @Test("what small runs record is explained, and each figure of a recipe's own is recorded", arguments: BudgetCase.slugs)

@@ -15,6 +15,9 @@ public enum Phase: String, Sendable, Hashable, Codable, CaseIterable, CodingKeyR
 /// The seconds spent in each phase, which are measured and therefore not reproducible.
 public struct PhaseSeconds: Sendable, Hashable, Codable {
     /// Seconds of each phase that took any.
+    ///
+    /// Phases have no gap: a recipe's own work between two calls of its workshop counts towards the second. Reading the model and
+    /// writing the report are not part of a run's time.
     public var seconds: [Phase: Double]
 
     /// Creates a breakdown, empty by default.

@@ -164,12 +164,27 @@ public struct MetricCard: Sendable, Hashable, Codable {
     public let unit: String
     /// Its meaning, in one line.
     public let meaning: String
+    /// Its values in a run that goes well, as a rule of thumb; nil if there is no such rule.
+    package let healthy: String?
+    /// The likely cause of other values, or the change to try; nil if none is known.
+    package let remedy: String?
 
     /// A figure.
     public init(_ name: String, _ unit: String, _ meaning: String) {
         self.name = name
         self.unit = unit
         self.meaning = meaning
+        healthy = nil
+        remedy = nil
+    }
+
+    /// A figure with a healthy range.
+    package init(_ name: String, _ unit: String, _ meaning: String, healthy: String, remedy: String? = nil) {
+        self.name = name
+        self.unit = unit
+        self.meaning = meaning
+        self.healthy = healthy
+        self.remedy = remedy
     }
 }
 

@@ -5,9 +5,18 @@ import Texts
 /// The route of an API request.
 enum APIRoute: Hashable {
     /// A fixed JSON response.
+    ///
+    /// - Route `GET /v1/models`, `GET /v1/models/NAME`: The served model, then its named adapters and the sentence encoder. The model's
+    ///   name is the run's id, the last part of its own name, or `--name`. A model of the hub also answers to its whole name.
+    /// - Route `GET /health`: Reports that the server is up.
     case known(JSONNode)
+    /// - Route `GET /metrics`: Counts of requests and tokens, for Prometheus.
     case metrics
+    /// - Route `POST /v1/completions`: Continues texts or token ids.
+    /// - Route `POST /v1/chat/completions`: The next message of a conversation, in the run's or the model's chat format (`--conversation`).
+    /// - Route `POST /v1/responses`: The same in the form of OpenAI's Responses API.
     case answers(CompletionRequest.Endpoint)
+    /// - Route `POST /v1/embeddings`: The embeddings of texts, with `--embeddings MODEL`.
     case embeddings
 
     /// - Parameters:

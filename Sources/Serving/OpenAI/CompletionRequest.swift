@@ -2,6 +2,47 @@ import Autodidact
 import Texts
 
 /// A parsed request for completions, not yet checked against a model.
+///
+/// - Field `model`: The served name, or that of an adapter.
+/// - Field `adapters`: Weights from −10 to 10 for named adapters, such as `{"dates": 0.5}`.
+/// - Field `prompt`: For completions: a text, texts, token ids, or lists of them. Texts with special tokens such as `<|im_end|>` are
+///   refused; send ids.
+/// - Field `messages`: For chat: the roles `system` (or `developer`), `user`, `assistant` with its `tool_calls`, and `tool`, each with a
+///   text or text parts. Special tokens in them are plain text. If the model's template refuses them, the answer is 400 with its message.
+/// - Field `input`: For responses: a text, or messages, `function_call` and `function_call_output` items.
+/// - Field `instructions`: For responses: the system message.
+/// - Field `max_tokens`, `max_completion_tokens`, `max_output_tokens`: The token limit; the second name is for chat, and responses take
+///   only the third. No more are written than fit into `--context` with the prompt. The default is 16 for completions, and otherwise all
+///   that fit, as with a `max_tokens` of −1 in chat.
+/// - Field `n`: For completions and chat: 1 to 128 samples.
+/// - Field `best_of`: For completions: must equal `n`.
+/// - Field `temperature`: 0 to 2; greedy below 0.01.
+/// - Field `top_p`: 0 (greedy) to 1.
+/// - Field `top_k`: The number of likeliest tokens to sample from; 0 or −1 for all.
+/// - Field `frequency_penalty`, `presence_penalty`: −2 to 2.
+/// - Field `repetition_penalty`, `repeat_penalty`: Two names for a penalty from 0.01 to 10, which counts the prompt too.
+/// - Field `seed`: An integer of 64 bits. Sample `i` does not depend on `n`.
+/// - Field `stop`: Up to 16 strings of up to 1,024 bytes, which are not part of the text.
+/// - Field `response_format`: For chat: the type `text`, `json_object` or `json_schema`.
+/// - Field `text`: For responses: the same types under `text.format`.
+/// - Field `tools`, `tool_choice`, `parallel_tool_calls`: For chat and responses: the functions that the model may call.
+/// - Field `chat_template_kwargs`: For chat and responses: variables of the chat template, such as `{"enable_thinking": false}`. Unused
+///   names are refused.
+/// - Field `logprobs`: For completions: 0 to 20 alternatives; with `echo` also for the prompt, except its first token, and `max_tokens` may
+///   then be 0. For chat: true or false.
+/// - Field `top_logprobs`: For chat with `logprobs`: 0 to 20 alternatives.
+/// - Field `echo`: For completions: the answer begins with the prompt.
+/// - Field `stream`: Server-sent events, which end in `data: [DONE]` except for responses. A model that takes back text sends its answer in
+///   one piece.
+/// - Field `stream_options`: With `include_usage`, a stream ends with the token usage.
+/// - Field `return_token_ids`: For completions and chat: adds `token_ids` to each choice, and `prompt_token_ids` to each choice or, for
+///   chat, beside the choices, as vLLM does.
+/// - Field `reasoning_effort`, `reasoning`: For chat and responses: `none`, `low`, `medium` or `high`, in `reasoning` as `{"effort": …}`.
+///   `minimal` is `low`, and `xhigh` is `high`.
+/// - Field `return_trace`: For chat and responses: true adds the steps of an effort or a solver.
+/// - Field `user`, `safety_identifier`: The user's id, for the prefix cache and the memory.
+/// - Field `store`: For responses: has no effect, since the server keeps no responses for clients to fetch.
+/// - Field `metadata`, `prompt_cache_key`, `prompt_cache_retention`: Accepted with any value, without effect.
 struct CompletionRequest: Sendable, Hashable {
     /// The endpoints of the OpenAI API that generate text.
     enum Endpoint: Sendable, Hashable {

@@ -4,6 +4,12 @@ import HTTPTypes
 import Texts
 
 /// A parsed request of `POST /v1/embeddings`.
+///
+/// - Field `model`: The name of the sentence encoder or of the served model.
+/// - Field `input`: 1 to 2,048 texts; token ids are refused. A text that is too long is cut, and its item has `"truncated": true`.
+/// - Field `encoding_format`: `float` (the default) or `base64`.
+/// - Field `dimensions`: Must be the encoder's own.
+/// - Field `user`: The user's id.
 struct EmbeddingsRequest: Sendable, Hashable {
     let model: String
     let texts: [String]

@@ -3,6 +3,16 @@ import HTTPTypes
 import Texts
 
 /// The parsed body of `POST /v1/feedback`.
+///
+/// - Route `POST /v1/feedback`: Records a user's feedback on an answer.
+/// - Field `id`: The id of the answer.
+/// - Field `verdict`: `"right"` or `"wrong"`.
+/// - Field `rating`: How good the answer is, from 0 to 1.
+/// - Field `correction`: The whole right answer: a text, or an assistant's message with `content` and `tool_calls`. It is refused if it
+///   does not follow the request's JSON format or tools.
+/// - Field `preferred`: The best of several choices, counted from 0. The model learns from it, but the memory gets no answer.
+/// - Field `choice`: The choice that the feedback is about, counted from 0; the first by default.
+/// - Field `user`: The sender. All requests without it count as one user.
 struct FeedbackRequest: Sendable, Hashable {
     /// The answer's id.
     let answer: String

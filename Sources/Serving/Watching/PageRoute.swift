@@ -5,24 +5,52 @@ import Texts
 
 /// A route of the page of a server that learns.
 enum PageRoute {
+    /// - Route `GET /`: The owner's page.
     case file(String, type: String)
+    /// - Route `GET /v1/learning`: The page's data as JSON, with the newest 50 lessons and entries of the memory.
     case report
+    /// - Route `GET /v1/learning/events`: The same as server-sent events, at once and whenever it changes.
     case events
+    /// - Route `POST /v1/learning/rollback`: Serves the weights or notes before the last promotion again, bit for bit; 409 if there are
+    ///   none.
     case rollback
+    /// - Route `GET /v1/learning/notes`: The served notes as a file for `--notes`; with `?application=ID`, those of an application.
     case notes
+    /// - Route `GET /v1/memory`: Lists the newest entries, or older ones with `?before=ID`. `?text=` searches questions and answers, and
+    ///   `?query=` whole words of questions.
+    /// - Route `POST /v1/memory`: Writes an entry from `question` and `answer`, optionally with `system` (`""` for requests without one) or
+    ///   `application`, and `user`.
     case entries
     /// A memory entry, with its id as the path spells it.
+    ///
+    /// - Route `PATCH /v1/memory/ID`, `POST /v1/memory/ID`: Replaces the entry's answer by `answer`, for all spellings.
+    /// - Route `DELETE /v1/memory/ID`: Forgets the entry.
     case entry(String)
+    /// - Route `POST /v1/memory/try`: Shows the `entry` that would answer `question`, and the `nearest` ones. It asks without a system
+    ///   message unless you add `system` or `application`, and as the `user` that you add.
     case preview
+    /// - Route `POST /v1/memory/import`: Imports the body, a file of up to 256 MiB. `?name=` names the file, and `?question=` and
+    ///   `?answer=` its columns.
     case importFile
+    /// - Route `GET /v1/memory/export`: All entries as JSON lines, or with `?format=csv` as a table.
     case exportFile
+    /// - Route `GET /v1/questions`: Lists the questions that the memory did not answer, the most frequent first; with `?kind=disliked`,
+    ///   those whose answers users called wrong. An owner's entry takes a question off both lists.
     case questions
+    /// - Route `DELETE /v1/questions/ID`: Forgets the question.
     case question(String)
+    /// - Route `GET /v1/disputes`: Lists the questions on which users disagree, with the answers of each side.
     case disputes
+    /// - Route `POST /v1/disputes/ID`: Settles the dispute with `answer`.
+    /// - Route `DELETE /v1/disputes/ID`: Forgets the disputed question.
     case dispute(String)
+    /// - Route `GET /v1/changes`: Lists the changes that affect many entries.
     case changes
+    /// - Route `POST /v1/changes/ID/apply`, `POST /v1/changes/ID/decline`, `POST /v1/changes/ID/undo`: Decides on such a change.
     case change(String, BulkChange.Decision)
+    /// - Route `DELETE /v1/users/NAME`: Forgets a user.
     case user(String)
+    /// - Route `GET /v1/rewrites`: Lists the rewrites of requests.
     case rewrites
 
     /// The routes without an id or a name in their path.

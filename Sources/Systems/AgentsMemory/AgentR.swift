@@ -33,12 +33,21 @@ public struct AgentR: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("lessons/good", "episodes", "good episodes chosen to learn from; above 0"),
-        MetricCard("lessons/spliced", "splices", "spliced episodes chosen to learn from; above 0"),
-        MetricCard("splice/dropped", "share of the tried", "replays that did not reach the good episode's score; 1: nothing is spliced"),
+        MetricCard(
+            "lessons/good", "episodes", "good episodes chosen to learn from; above 0", healthy: "above 0",
+            remedy: "more `recipe.problems` or `recipe.searchRounds`"),
+        MetricCard(
+            "lessons/spliced", "splices", "spliced episodes chosen to learn from; above 0", healthy: "above 0",
+            remedy: "more `recipe.problems` or `recipe.searchRounds`"),
+        MetricCard(
+            "splice/dropped", "share of the tried", "replays that did not reach the good episode's score; 1: nothing is spliced",
+            healthy: "below 0.9", remedy: "1: nothing is spliced; more `recipe.searchRounds`, or the environment forgives no mistake"),
         MetricCard("splice/left_after", "steps", "steps of the bad episode before a splice's revision"),
-        MetricCard("splice/left_share", "share of the bad episode", "the same as a share: near 1 it is revised at its end"),
-        MetricCard("splice/rest", "turns", "turns of a splice after its revision"),
+        MetricCard(
+            "splice/left_share", "share of the bad episode", "the same as a share: near 1 it is revised at its end",
+            healthy: "lower than with `recipe.transition=end`", remedy: "near 1: nothing is judged bad before the end"),
+        MetricCard(
+            "splice/rest", "turns", "turns of a splice after its revision", healthy: "above 0", remedy: "near 0: little to learn is left"),
     ]
 
     /// The point at which a bad episode is revised: its first bad step, its end, or never.

@@ -22,10 +22,18 @@ public struct CoSC: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("chains/seeds", "episodes", "seed chains learned before sampling; at 0 no check has been taught"),
-        MetricCard("chains/called", "share", "sampled episodes with a tool call; at 0 there is no chain to learn from"),
-        MetricCard("chains/retried", "share", "sampled episodes that called again after a result"),
-        MetricCard("chains/retried_correct", "share of the retried", "those with a right answer"),
+        MetricCard(
+            "chains/seeds", "episodes", "seed chains learned before sampling; at 0 no check has been taught", healthy: "above 0",
+            remedy: "record a few episodes"),
+        MetricCard(
+            "chains/called", "share", "sampled episodes with a tool call; at 0 there is no chain to learn from", healthy: "above 0",
+            remedy: "more seeds"),
+        MetricCard(
+            "chains/retried", "share", "sampled episodes that called again after a result", healthy: "above 0",
+            remedy: "record episodes with a second call"),
+        MetricCard(
+            "chains/retried_correct", "share of the retried", "those with a right answer", healthy: "above 0",
+            remedy: "record episodes with a second call"),
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

@@ -23,7 +23,9 @@ public struct Cradle: NoteRecipe {
 
     public static let metrics = [
         MetricCard("skills/found", "count", "skills and causes of failures that a round took from its episodes"),
-        MetricCard("skills/rejected", "count", "those of the writer's lines that named no executed steps, or no successful ones"),
+        MetricCard(
+            "skills/rejected", "count", "those of the writer's lines that named no executed steps, or no successful ones",
+            healthy: "more found than rejected", remedy: "a stronger `--teacher`"),
     ]
 
     public struct Settings: RecipeSettings {

@@ -23,7 +23,7 @@ public struct DROC: NoteRecipe {
     public static let metrics = [
         MetricCard("rules/distilled", "count", "corrections from which a rule was requested"),
         MetricCard("rules/tried", "count", "usable rules that had other problems of their topic to be tried on"),
-        MetricCard("rules/kept", "count", "rules that helped on those problems"),
+        MetricCard("rules/kept", "count", "rules that helped on those problems", healthy: "above 0", remedy: "a stronger `--teacher`"),
     ]
 
     public struct Settings: RecipeSettings {

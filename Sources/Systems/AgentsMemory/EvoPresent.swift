@@ -22,9 +22,15 @@ public struct EvoPresent: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("judgements/score", "share", "sampled scores that are right"),
-        MetricCard("judgements/defects", "share", "sampled lists of defects that are right"),
-        MetricCard("judgements/comparison", "share", "sampled comparisons that are right; 0.5 is chance"),
+        MetricCard(
+            "judgements/score", "share", "sampled scores that are right", healthy: "rises",
+            remedy: "at 0 a task gives no signal: more `recipe.seeds.cases`"),
+        MetricCard(
+            "judgements/defects", "share", "sampled lists of defects that are right", healthy: "rises",
+            remedy: "at 0 a task gives no signal: more `recipe.seeds.cases`"),
+        MetricCard(
+            "judgements/comparison", "share", "sampled comparisons that are right; 0.5 is chance", healthy: "above 0.5, rising",
+            remedy: "at 0 a task gives no signal: more `recipe.seeds.cases`"),
     ]
 
     public static let weighsByRatio = true

@@ -26,9 +26,15 @@ public struct GUIReflection: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("reflection/masked", "share of steps", "steps of successes that were judged wrong and are not learned; at most 0.5"),
-        MetricCard("reflection/corrected", "share of failures", "failures that succeeded when they were retried at their first wrong step"),
-        MetricCard("reflection/examples", "episodes", "replayed episodes that recover from a mistake; above 0"),
+        MetricCard(
+            "reflection/masked", "share of steps", "steps of successes that were judged wrong and are not learned; at most 0.5",
+            healthy: "at most 0.5"),
+        MetricCard(
+            "reflection/corrected", "share of failures", "failures that succeeded when they were retried at their first wrong step",
+            healthy: "above 0", remedy: "easier goals"),
+        MetricCard(
+            "reflection/examples", "episodes", "replayed episodes that recover from a mistake; above 0", healthy: "above 0",
+            remedy: "more `recipe.problems`"),
         MetricCard("reflection/undone", "share of those episodes", "recoveries that begin with an undoing action; the others needed none"),
     ]
 

@@ -21,7 +21,9 @@ public struct NExTSearch: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("blame/named", "share", "wrong episodes whose feedback names a model call; at 0 only thumbs are learned from"),
+        MetricCard(
+            "blame/named", "share", "wrong episodes whose feedback names a model call; at 0 only thumbs are learned from",
+            healthy: "above 0", remedy: "begin the feedback with `call N`"),
         MetricCard("blame/call", "number", "mean number of the named calls, from 1"),
     ]
 

@@ -22,9 +22,15 @@ public struct SMART: ImitationRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("strategy/named", "share", "first attempts that begin with a strategy; near 0 in the first generation"),
-        MetricCard("strategy/rescued", "share of the retried", "first attempts after which another strategy succeeded"),
-        MetricCard("strategy/commonest", "share of the kept", "examples of the commonest strategy; at 1 there is no choice to learn"),
+        MetricCard(
+            "strategy/named", "share", "first attempts that begin with a strategy; near 0 in the first generation",
+            healthy: "rises from 0"),
+        MetricCard(
+            "strategy/rescued", "share of the retried", "first attempts after which another strategy succeeded", healthy: "above 0",
+            remedy: "a lower temperature"),
+        MetricCard(
+            "strategy/commonest", "share of the kept", "examples of the commonest strategy; at 1 there is no choice to learn",
+            healthy: "below 1", remedy: "other `recipe.strategies`"),
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

@@ -23,8 +23,12 @@ public struct SymAgent: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("refinement/better", "share", "refined episodes with a higher reward than the first, or as high in fewer turns"),
-        MetricCard("lessons/merged", "episodes", "rewarded episodes, first or refined, that are learned from; above 0"),
+        MetricCard(
+            "refinement/better", "share", "refined episodes with a higher reward than the first, or as high in fewer turns",
+            healthy: "above 0"),
+        MetricCard(
+            "lessons/merged", "episodes", "rewarded episodes, first or refined, that are learned from; above 0", healthy: "above 0",
+            remedy: "easier questions"),
     ]
 
     public struct Settings: FineTuningSettings {

@@ -31,9 +31,14 @@ public struct UIGenie: Recipe {
 
     public static let metrics = [
         MetricCard(
-            "judge/good_steps", "share of labelled steps", "steps from which an episode succeeded; at 0 or 1 the judge learns nothing"),
-        MetricCard("judge/auroc", "0…1", "how well the judge ranks this generation's labelled steps before it learns them; 0.5 is chance"),
-        MetricCard("judge/solved", "share of searches", "searches under the judge that found a success"),
+            "judge/good_steps", "share of labelled steps", "steps from which an episode succeeded; at 0 or 1 the judge learns nothing",
+            healthy: "between 0 and 1", remedy: "easier or harder goals"),
+        MetricCard(
+            "judge/auroc", "0…1", "how well the judge ranks this generation's labelled steps before it learns them; 0.5 is chance",
+            healthy: "rises above 0.5", remedy: "more `recipe.problems`"),
+        MetricCard(
+            "judge/solved", "share of searches", "searches under the judge that found a success", healthy: "above 0",
+            remedy: "easier goals"),
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

@@ -26,9 +26,13 @@ public struct WebEvolver: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("world/exact", "share of replies", "exact predictions in the first four steps of episodes that it has not learned"),
+        MetricCard(
+            "world/exact", "share of replies", "exact predictions in the first four steps of episodes that it has not learned",
+            healthy: "near 1", remedy: "more `recipe.problems`"),
         MetricCard("imagined/kept", "episodes", "imagined successes that are learned, at most one for each problem without a real one"),
-        MetricCard("imagined/true", "share of the checked", "those whose actions also succeed in the environment; if low, they mislead"),
+        MetricCard(
+            "imagined/true", "share of the checked", "those whose actions also succeed in the environment; if low, they mislead",
+            healthy: "near 1", remedy: "`recipe.imagined=0`"),
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

@@ -16,7 +16,9 @@ public struct PromptNotes: NoteRecipe {
 
     public static let metrics = [
         MetricCard("notes/proposed", "count", "written candidates that entered a race"),
-        MetricCard("notes/unusable", "count", "replies of the writer that were empty, too long, or held a copy of a problem"),
+        MetricCard(
+            "notes/unusable", "count", "replies of the writer that were empty, too long, or held a copy of a problem", healthy: "few",
+            remedy: "a stronger `--teacher`, or more `recipe.writerTokens`"),
     ]
 
     public struct Settings: RecipeSettings {

@@ -19,7 +19,10 @@ public struct Teacher: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("teacher/correct", "share", "right answers of the teacher; near 0 there is nothing to learn from it")
+        MetricCard(
+            "teacher/correct", "share", "right answers of the teacher; near 0 there is nothing to learn from it",
+            healthy: "above the model's own accuracy",
+            remedy: "near 0 there is nothing to learn: a stronger teacher, or more `--maximum-tokens`")
     ]
 
     public static let teacherAssignment: String? = "source=teacher"

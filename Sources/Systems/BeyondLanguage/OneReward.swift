@@ -23,8 +23,12 @@ public struct OneReward: Recipe {
 
     public static let metrics = [
         MetricCard("criteria/count", "count", "criteria that the judge is asked about"),
-        MetricCard("criteria/accuracy", "share", "kept-back pairs that the new judge orders rightly; 0.5 is chance"),
-        MetricCard("criteria/first_position", "0…1", "the new judge's mean probability of the first position; 0.5 is no bias"),
+        MetricCard(
+            "criteria/accuracy", "share", "kept-back pairs that the new judge orders rightly; 0.5 is chance", healthy: "well above 0.5",
+            remedy: "more `recipe.pairs`"),
+        MetricCard(
+            "criteria/first_position", "0…1", "the new judge's mean probability of the first position; 0.5 is no bias",
+            healthy: "near 0.5", remedy: "more `recipe.pairs`"),
     ]
 
     public static let preferences: PreferenceSource? = .ownOrGiven(setting: "judged")

@@ -23,8 +23,12 @@ public struct SurgicalFeedback: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("remarks/auroc", "0…1", "how well P(yes) separates helpful remarks, on problems that are not learned; 0.5 is chance"),
-        MetricCard("remarks/tested", "cases", "the cases behind that figure"),
+        MetricCard(
+            "remarks/auroc", "0…1", "how well P(yes) separates helpful remarks, on problems that are not learned; 0.5 is chance",
+            healthy: "above 0.5", remedy: "more rows, or more `judging.samples`"),
+        MetricCard(
+            "remarks/tested", "cases", "the cases behind that figure", healthy: "100 or more",
+            remedy: "more rows, or more `judging.samples`"),
     ]
 
     public struct Settings: FineTuningSettings, TaskFormSettings {

@@ -24,7 +24,8 @@ public struct InternalConsistency: SelfTaughtRecipe, ImitationRecipe {
     public static let metrics = [
         MetricCard(
             "consistency/agreement", "share",
-            "of a question's most frequent answer, mean over questions; near 1 nothing is left to agree on")
+            "of a question's most frequent answer, mean over questions; near 1 nothing is left to agree on", healthy: "rises",
+            remedy: "near 1: nothing is left to agree on")
     ]
 
     /// The measure of consistency by which questions are selected.

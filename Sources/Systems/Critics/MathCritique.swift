@@ -24,11 +24,21 @@ public struct MathCritique: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("critiques/useful", "share", "critiques of errors after which the policy corrects itself; only these teach the critic"),
-        MetricCard("critiques/accuracy", "share", "right verdicts on natural responses to problems that the critic does not learn from"),
-        MetricCard("critiques/detected", "share", "wrong responses that the critic rejects; only these are refined"),
-        MetricCard("critiques/repaired", "share", "refinements after the critic's remark that are right"),
-        MetricCard("critiques/rescued", "share", "problems without a right sample that got a right refinement"),
+        MetricCard(
+            "critiques/useful", "share", "critiques of errors after which the policy corrects itself; only these teach the critic",
+            healthy: "above 0.3", remedy: "more `recipe.criticProblems`, or a lower `recipe.usefulShare`"),
+        MetricCard(
+            "critiques/accuracy", "share", "right verdicts on natural responses to problems that the critic does not learn from",
+            healthy: "above 0.5", remedy: "more `recipe.criticProblems`, or a lower `recipe.usefulShare`"),
+        MetricCard(
+            "critiques/detected", "share", "wrong responses that the critic rejects; only these are refined", healthy: "above 0",
+            remedy: "more `recipe.hardRefinements` or `recipe.critiqueTokens`"),
+        MetricCard(
+            "critiques/repaired", "share", "refinements after the critic's remark that are right", healthy: "above 0",
+            remedy: "more `recipe.hardRefinements` or `recipe.critiqueTokens`"),
+        MetricCard(
+            "critiques/rescued", "share", "problems without a right sample that got a right refinement", healthy: "above 0",
+            remedy: "more `recipe.hardRefinements` or `recipe.critiqueTokens`"),
     ]
 
     public static let teacherAssignment: String? = "locator=teacher"

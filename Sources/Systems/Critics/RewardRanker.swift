@@ -23,7 +23,10 @@ public struct RewardRanker: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("critic/ranked", "share of pairs", "right above wrong while the ranker learns; 0.5 is chance, near 1 it overfits")
+        MetricCard(
+            "critic/ranked", "share of pairs", "right above wrong while the ranker learns; 0.5 is chance, near 1 it overfits",
+            healthy: "above 0.6, below 1",
+            remedy: "near 0.5: more `recipe.problems`; near 1 it learns by heart: fewer `recipe.rankerEpochs`")
     ]
 
     public static let weighsByRatio = true

@@ -23,9 +23,14 @@ public struct SPC: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("game/fooled", "share", "wrong steps of the opponent that the critic accepts before it learns them; falls"),
-        MetricCard("critic/step_accuracy", "share", "natural wrong steps and their repairs that the critic judges rightly; 0.5 is chance"),
-        MetricCard("critic/clip_ratio/region_mean", "share of tokens", "tokens of the generator whose ratio is clipped; healthy below 0.2"),
+        MetricCard(
+            "game/fooled", "share", "wrong steps of the opponent that the critic accepts before it learns them; falls", healthy: "falls"),
+        MetricCard(
+            "critic/step_accuracy", "share", "natural wrong steps and their repairs that the critic judges rightly; 0.5 is chance",
+            healthy: "above 0.6; 0.5 is chance", remedy: "more `recipe.problems` or `recipe.epochs`"),
+        MetricCard(
+            "critic/clip_ratio/region_mean", "share of tokens", "tokens of the generator whose ratio is clipped; healthy below 0.2",
+            healthy: "below 0.2", remedy: "a lower `recipe.learningRate`"),
     ]
 
     /// The role of the sneaky generator among the run's companions.

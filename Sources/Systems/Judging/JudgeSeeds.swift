@@ -50,8 +50,10 @@ struct JudgeSeeds: Sendable {
 
     /// The figures that it records.
     static let metrics = [
-        MetricCard("seeds/kept", "judgements", "right judgements that the first generation imitates"),
-        MetricCard("seeds/sampled", "share", "those whose reasons a model wrote; the others repeat the verifier's message"),
+        MetricCard("seeds/kept", "judgements", "right judgements that the first generation imitates", healthy: "hundreds"),
+        MetricCard(
+            "seeds/sampled", "share", "those whose reasons a model wrote; the others repeat the verifier's message", healthy: "above 0",
+            remedy: "a larger model, or `--teacher`"),
     ]
 
     /// The budget for sampling, and for training on this many examples a case.

@@ -23,10 +23,16 @@ public struct Anyprefer: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("synthesis/accepted", "share", "problems whose pair the grader accepted, in any round"),
-        MetricCard("synthesis/right", "share", "accepted pairs whose chosen response has the higher true reward; for the record only"),
+        MetricCard(
+            "synthesis/accepted", "share", "problems whose pair the grader accepted, in any round", healthy: "above 0",
+            remedy: "a lower `recipe.threshold`, or a stronger `--teacher`"),
+        MetricCard(
+            "synthesis/right", "share", "accepted pairs whose chosen response has the higher true reward; for the record only",
+            healthy: "right above reversed", remedy: "a stronger `--teacher`"),
         MetricCard("synthesis/reversed", "share", "accepted pairs whose rejected response has the higher true reward; likewise"),
-        MetricCard("synthesis/evidence", "share", "rounds of a problem in which the judge got a result from a tool"),
+        MetricCard(
+            "synthesis/evidence", "share", "rounds of a problem in which the judge got a result from a tool", healthy: "above 0",
+            remedy: "a lower `recipe.threshold`, or a stronger `--teacher`"),
     ]
 
     public static let preferences: PreferenceSource? = .own

@@ -16,7 +16,9 @@ public struct CREAM: SeededPreferenceRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("ranking/agreement", "0…1", "(τ + 1)/2 of this model's ranking and the previous model's; 0.5 is chance")
+        MetricCard(
+            "ranking/agreement", "0…1", "(τ + 1)/2 of this model's ranking and the previous model's; 0.5 is chance", healthy: "above 0.5",
+            remedy: "more `recipe.labels`, lower `recipe.learningRate`")
     ]
 
     /// The measure of agreement that decides how far a pair is trusted.

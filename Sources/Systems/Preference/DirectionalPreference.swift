@@ -24,7 +24,9 @@ public struct DirectionalPreference: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("steering/reward", "0…1", "mean reward of responses by the weights that their prompts state")
+        MetricCard(
+            "steering/reward", "0…1", "mean reward of responses by the weights that their prompts state", healthy: "rises",
+            remedy: "more `recipe.problems`")
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

@@ -20,7 +20,9 @@ public struct EVOLVE: RevisionPairRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("pairs/revision_chosen", "share", "pairs whose chosen response is a revision that no chain began with")
+        MetricCard(
+            "pairs/revision_chosen", "share", "pairs whose chosen response is a revision that no chain began with", healthy: "above 0",
+            remedy: "revisions add nothing: `recipe.sampling=parallel` reads fewer tokens")
     ]
 
     public static let preferences: PreferenceSource? = .own

@@ -20,7 +20,10 @@ public struct KTO: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("rewards/reference", "β × log-ratio", "z₀: how far responses to other questions have risen; 0 while nothing has moved")
+        MetricCard(
+            "rewards/reference", "β × log-ratio", "z₀: how far responses to other questions have risen; 0 while nothing has moved",
+            healthy: "rises slowly, below `rewards/chosen`",
+            remedy: "above it: the policy raises all responses; lower `recipe.learningRate`")
     ]
 
     public static let preferences: PreferenceSource? = .ownOrGiven(setting: "responses")

@@ -21,7 +21,9 @@ public struct RLHS: PreferenceRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("hindsight/gap", "−1…1", "mean rating minus mean reward; if it rises, the policy pleases more than it helps")
+        MetricCard(
+            "hindsight/gap", "−1…1", "mean rating minus mean reward; if it rises, the policy pleases more than it helps",
+            healthy: "does not rise", remedy: "the policy pleases more than it helps: a better rater by `--teacher`")
     ]
 
     public static let teacherAssignment: String? = "rater=teacher"

@@ -19,9 +19,12 @@ public struct SPPO: PreferenceRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("targets/distance", "nats a response", "of log-ratios from their targets; falls within a generation"),
         MetricCard(
-            "targets/size", "nats a response", "distance of the targets from the reference; unreachable if above a response's −logprob"),
+            "targets/distance", "nats a response", "of log-ratios from their targets; falls within a generation",
+            healthy: "falls within a generation", remedy: "more `recipe.epochs`, higher `recipe.learningRate`"),
+        MetricCard(
+            "targets/size", "nats a response", "distance of the targets from the reference; unreachable if above a response's −logprob",
+            healthy: "below the size of a response's logprob", remedy: "lower `recipe.eta`"),
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

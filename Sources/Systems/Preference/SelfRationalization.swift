@@ -23,8 +23,12 @@ public struct SelfRationalization: PreferenceRecipe {
 
     public static let metrics =
         JudgeSeeds.metrics + [
-            MetricCard("judgements/readable", "share", "sampled replies that end in a judgement; if it rises, pairs teach the form"),
-            MetricCard("judgements/chosen_correct", "share", "pairs whose chosen judgement is right; below 1 without the truth"),
+            MetricCard(
+                "judgements/readable", "share", "sampled replies that end in a judgement; if it rises, pairs teach the form",
+                healthy: "near 1", remedy: "more `recipe.seeds.cases` or `judging.reasonTokens`"),
+            MetricCard(
+                "judgements/chosen_correct", "share", "pairs whose chosen judgement is right; below 1 without the truth",
+                healthy: "near 1", remedy: "`recipe.selection=truth`"),
         ]
 
     /// The rule by which judgements are chosen.

@@ -22,7 +22,9 @@ public struct SuperCorrect: Recipe, RetractingRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("steps/self_corrected", "share", "located wrong steps after which the policy ends right by itself; these give no pair")
+        MetricCard(
+            "steps/self_corrected", "share", "located wrong steps after which the policy ends right by itself; these give no pair",
+            healthy: "rises")
     ]
 
     public static let teacherAssignment: String? = "locator=teacher"

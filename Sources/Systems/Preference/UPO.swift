@@ -27,8 +27,12 @@ public struct UPO: PreferenceRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("pairs/noise", "share of pairs", "chosen pairs that the verifier would order the other way; falls"),
-        MetricCard("pairs/uncertainty", "nats", "the estimators' disagreement on a candidate pair; always 0 if they are identical"),
+        MetricCard(
+            "pairs/noise", "share of pairs", "chosen pairs that the verifier would order the other way; falls",
+            healthy: "below 0.2, falling", remedy: "more `recipe.labelledProblems`"),
+        MetricCard(
+            "pairs/uncertainty", "nats", "the estimators' disagreement on a candidate pair; always 0 if they are identical",
+            healthy: "above 0", remedy: "0: the estimators are all the same; higher `recipe.criticLearningRate`"),
     ]
 
     public static let preferences: PreferenceSource? = .ownOrGiven(setting: "judged")

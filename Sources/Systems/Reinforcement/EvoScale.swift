@@ -23,9 +23,15 @@ public struct EvoScale: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("evolution/mutations", "sequences", "examples of mutation fine-tuning; at 0 no attempt was better than another"),
-        MetricCard("evolution/rise", "−1…1", "mean change of the score from one attempt to the next"),
-        MetricCard("evolution/copied", "share", "later attempts that repeat the one before; near 1 nothing evolves"),
+        MetricCard(
+            "evolution/mutations", "sequences", "examples of mutation fine-tuning; at 0 no attempt was better than another",
+            healthy: "above 0", remedy: "no attempt was better than another: more `recipe.mutationProblems` or `recipe.samplesPerProblem`"),
+        MetricCard(
+            "evolution/rise", "−1…1", "mean change of the score from one attempt to the next", healthy: "above 0",
+            remedy: "later attempts do not pay: give `--feedback`, or take `grpo` with one attempt"),
+        MetricCard(
+            "evolution/copied", "share", "later attempts that repeat the one before; near 1 nothing evolves", healthy: "well below 1",
+            remedy: "more `recipe.mutationProblems`, or a higher `recipe.temperature`"),
     ]
 
     /// The reward of an attempt.

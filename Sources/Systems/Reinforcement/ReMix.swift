@@ -22,8 +22,13 @@ public struct ReMix: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("replay/share", "share", "replayed episodes among those of a batch"),
-        MetricCard("replay/age", "batches", "mean number of rollout batches since a replayed episode was sampled"),
+        MetricCard(
+            "replay/share", "share", "replayed episodes among those of a batch",
+            healthy: "above 0; in `remix` near `recipe.replayedShare` until `recipe.mixedSteps`",
+            remedy: "in `spear` no episode beats its group: easier goals, or more `recipe.samplesPerProblem`"),
+        MetricCard(
+            "replay/age", "batches", "mean number of rollout batches since a replayed episode was sampled",
+            healthy: "at most `recipe.ageLimit`"),
     ]
 
     public static let weighsByRatio = true

@@ -21,8 +21,12 @@ public struct ReSeek: ReinforcementRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("judgements/count", "judgements an episode", "results that the policy judged; near 0 it calls no tool"),
-        MetricCard("judgements/correct", "share", "judgements that agree with the ideal one"),
+        MetricCard(
+            "judgements/count", "judgements an episode", "results that the policy judged; near 0 it calls no tool", healthy: "above 0",
+            remedy: "record episodes that search"),
+        MetricCard(
+            "judgements/correct", "share", "judgements that agree with the ideal one", healthy: "rises",
+            remedy: "record episodes that search"),
     ]
 
     public static let weighsByRatio = true

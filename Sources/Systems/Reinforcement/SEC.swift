@@ -20,8 +20,12 @@ public struct SEC: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("curriculum/level", "level", "mean level of the problems practised; rises as easy ones are learned"),
-        MetricCard("curriculum/gain", "|advantage|", "mean over responses; 0 if all problems are too easy or too hard"),
+        MetricCard(
+            "curriculum/level", "level", "mean level of the problems practised; rises as easy ones are learned",
+            healthy: "rises as easy ones are learned", remedy: "stays: no level teaches more than another"),
+        MetricCard(
+            "curriculum/gain", "|advantage|", "mean over responses; 0 if all problems are too easy or too hard", healthy: "above 0.3",
+            remedy: "near 0: all problems are too easy or too hard; other `levels`"),
     ]
 
     public static let weighsByRatio = true

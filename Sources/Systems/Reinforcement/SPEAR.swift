@@ -27,11 +27,18 @@ public struct SPEAR: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("imitation/weight", "weight", "weight of replayed wins in the loss; rises over the first batches of a run"),
         MetricCard(
-            "imitation/advantage", "reward", "reward of replayed wins above the median of recent groups; falls as the policy improves"),
-        MetricCard("imitation/outdated", "share", "stored wins that no longer exceed that median, and are dropped"),
-        MetricCard("clip_ratio/covariance", "share", "tokens left out because their advantage and logprob covary strongly"),
+            "imitation/weight", "weight", "weight of replayed wins in the loss; rises over the first batches of a run",
+            healthy: "rises to `recipe.imitation`", remedy: "in a short run, lower `recipe.imitationSteps`"),
+        MetricCard(
+            "imitation/advantage", "reward", "reward of replayed wins above the median of recent groups; falls as the policy improves",
+            healthy: "falls as the policy improves"),
+        MetricCard(
+            "imitation/outdated", "share", "stored wins that no longer exceed that median, and are dropped", healthy: "below 1",
+            remedy: "at 1 nothing is replayed: harder goals"),
+        MetricCard(
+            "clip_ratio/covariance", "share", "tokens left out because their advantage and logprob covary strongly",
+            healthy: "at most `recipe.covarianceShare`"),
     ]
 
     public static let weighsByRatio = true

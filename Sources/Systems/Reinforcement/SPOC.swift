@@ -22,8 +22,12 @@ public struct SPOC: RestartingRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("verdicts/true", "share", "the model's verdicts on its own attempts that agree with the verifier"),
-        MetricCard("verdicts/pairs", "sequences", "wrong attempts with a repair that Pair-SFT learned; at 0 no restart has been taught"),
+        MetricCard(
+            "verdicts/true", "share", "the model's verdicts on its own attempts that agree with the verifier", healthy: "above 0.5",
+            remedy: "more `recipe.pairProblems`"),
+        MetricCard(
+            "verdicts/pairs", "sequences", "wrong attempts with a repair that Pair-SFT learned; at 0 no restart has been taught",
+            healthy: "above 0", remedy: "more `recipe.pairProblems`"),
     ]
 
     public struct Settings: ReinforcementSettings {

@@ -20,7 +20,9 @@ public struct AutoEvolve: NoteRecipe {
 
     public static let metrics = [
         MetricCard("plan/modules", "count", "reasoning modules that the writer named"),
-        MetricCard("plan/steps", "count", "steps of the plan; 0 if the writer gave no list that fits the limit and copies no problem"),
+        MetricCard(
+            "plan/steps", "count", "steps of the plan; 0 if the writer gave no list that fits the limit and copies no problem",
+            healthy: "above 0", remedy: "a stronger `--teacher`"),
         MetricCard("plan/refinements", "count", "refinements that changed the plan"),
     ]
 

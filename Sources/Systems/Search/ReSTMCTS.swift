@@ -24,7 +24,9 @@ public struct ReSTMCTS: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("search/solved", "share of problems", "a right answer was found by the search; above `reward`, rising")
+        MetricCard(
+            "search/solved", "share of problems", "a right answer was found by the search; above `reward`, rising",
+            healthy: "above `reward`, rising", remedy: "more `recipe.rounds` or `recipe.children`")
     ]
 
     public struct Settings: FineTuningSettings {

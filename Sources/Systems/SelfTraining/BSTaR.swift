@@ -27,7 +27,9 @@ public struct BSTaR: Recipe {
         MetricCard("tuning/temperature", "–", "the sampling temperature of this generation, as chosen or set"),
         MetricCard("tuning/threshold", "the reward's", "the reward that a response must exceed to be kept"),
         MetricCard("tuning/cap", "responses", "the most that are kept of a problem"),
-        MetricCard("tuning/balance", "0…1", "mean balance score of the kept responses; falls if correct ones become fewer or more alike"),
+        MetricCard(
+            "tuning/balance", "0…1", "mean balance score of the kept responses; falls if correct ones become fewer or more alike",
+            healthy: "rises or holds", remedy: "falls: correct responses get fewer or alike; wider `recipe.temperatures`"),
         MetricCard("tuning/probe_balance", "0…1", "the best mean balance score of a probed temperature; with configuration balanced only"),
     ]
 

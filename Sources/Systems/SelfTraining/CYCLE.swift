@@ -22,8 +22,12 @@ public struct CYCLE: RepairingRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("repairs/examples", "count", "repairs learned in a batch; near 0 the feedback rejects no draft that has a right answer"),
-        MetricCard("repairs/without_target", "share", "problems with neither a given answer nor a verified response, which are skipped"),
+        MetricCard(
+            "repairs/examples", "count", "repairs learned in a batch; near 0 the feedback rejects no draft that has a right answer",
+            healthy: "above 0", remedy: "a higher `recipe.temperature`, more `recipe.samplesPerProblem`"),
+        MetricCard(
+            "repairs/without_target", "share", "problems with neither a given answer nor a verified response, which are skipped",
+            healthy: "below 1", remedy: "state solutions in the rows"),
     ]
 
     /// The origin of the right answers.

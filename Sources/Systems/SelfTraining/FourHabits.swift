@@ -23,9 +23,13 @@ public struct FourHabits: RestartingRecipe {
 
     public static let metrics =
         ReasoningHabit.allCases.map {
-            MetricCard("habits/\($0.rawValue)", "per response", "lines of \($0.rawValue.replacing("_", with: " ")) in sampled responses")
+            MetricCard(
+                "habits/\($0.rawValue)", "per response", "lines of \($0.rawValue.replacing("_", with: " ")) in sampled responses",
+                healthy: "above 0 after priming", remedy: "more `recipe.primingProblems`, or `--teacher`")
         } + [
-            MetricCard("habits/traces", "sequences", "traces learned in priming; at 0 no habit has been taught"),
+            MetricCard(
+                "habits/traces", "sequences", "traces learned in priming; at 0 no habit has been taught", healthy: "above 0",
+                remedy: "easier problems, or `--teacher`"),
             MetricCard("habits/written", "share", "solutions for priming that show a habit as written; the others are assembled"),
         ]
 

@@ -21,7 +21,9 @@ public struct LEMMA: Recipe, RetractingRecipe {
     public static let metrics =
         StepFaults.yieldMetrics
         + FaultKind.allCases.map {
-            MetricCard("faults/\($0.rawValue)", "share", "located errors of this kind: \($0.inWords)")
+            MetricCard(
+                "faults/\($0.rawValue)", "share", "located errors of this kind: \($0.inWords)",
+                healthy: "`faults/other` does not dominate", remedy: "`--teacher` names the kinds")
         }
 
     public static let teacherAssignment: String? = "locator=teacher"

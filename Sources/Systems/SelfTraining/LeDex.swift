@@ -22,9 +22,15 @@ public struct LeDex: RepairingRecipe, RetractingRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("explanations/verified", "share", "rejected drafts with a verified repair; near 0 there is nothing to learn from"),
-        MetricCard("explanations/written", "share", "repairs in reinforcement that begin with an explanation"),
-        MetricCard("explanations/reward", "0…1", "their overlap in words with the verified explanations; 0 for a repair without one"),
+        MetricCard(
+            "explanations/verified", "share", "rejected drafts with a verified repair; near 0 there is nothing to learn from",
+            healthy: "above 0", remedy: "`--teacher`, or `recipe.explanations=verifier`"),
+        MetricCard(
+            "explanations/written", "share", "repairs in reinforcement that begin with an explanation", healthy: "near 1",
+            remedy: "more `recipe.epochs`"),
+        MetricCard(
+            "explanations/reward", "0…1", "their overlap in words with the verified explanations; 0 for a repair without one",
+            healthy: "rises", remedy: "more `recipe.epochs`"),
     ]
 
     public static let teacherAssignment: String? = "explanations=teacher"

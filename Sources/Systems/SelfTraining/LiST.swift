@@ -27,9 +27,12 @@ public struct LiST: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("soft_labels/precision", "share", "soft answers whose likeliest choice is right; by the verifier, for the record alone"),
         MetricCard(
-            "soft_labels/weighted_precision", "share", "the same, weighted by the trials; the weights help if it is above the plain share"),
+            "soft_labels/precision", "share", "soft answers whose likeliest choice is right; by the verifier, for the record alone",
+            healthy: "above `reward`", remedy: "more `recipe.labels`"),
+        MetricCard(
+            "soft_labels/weighted_precision", "share", "the same, weighted by the trials; the weights help if it is above the plain share",
+            healthy: "above the plain share", remedy: "below it weights do not help: more `recipe.labels`"),
     ]
 
     public struct Settings: RecipeSettings {

@@ -22,7 +22,9 @@ public struct MSTaR: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("tuning/reward_pass", "share", "problems of which one of the critic's favourites is right; falls as exploration fades")
+        MetricCard(
+            "tuning/reward_pass", "share", "problems of which one of the critic's favourites is right; falls as exploration fades",
+            healthy: "holds", remedy: "falls: exploration fades; higher `recipe.temperatures`")
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

@@ -23,10 +23,13 @@ public struct NFT: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("groups/mixed", "share of groups", "with right and wrong answers: the others teach nothing; above 0.3"),
+        MetricCard(
+            "groups/mixed", "share of groups", "with right and wrong answers: the others teach nothing; above 0.3", healthy: "above 0.3",
+            remedy: "easier or harder `levels`, more `recipe.samplesPerProblem`"),
         MetricCard(
             "negative/floored", "share of wrong answers' tokens",
-            "implicit ratio at its floor; 0 on fresh samples, near 1 if wrong answers become likelier"),
+            "implicit ratio at its floor; 0 on fresh samples, near 1 if wrong answers become likelier", healthy: "about ½ after a few updates",
+            remedy: "near 1: the policy makes its wrong answers more likely; lower `recipe.learningRate`"),
     ]
 
     public static let weighsByRatio = true

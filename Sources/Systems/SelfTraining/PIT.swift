@@ -24,9 +24,15 @@ public struct PIT: RevisionPairRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("gap/accuracy", "share", "withheld pairs that a new gap model orders rightly; at 0.5 its rewards are noise"),
-        MetricCard("gap/reward", "nats", "mean gap between a revision and its draft, by the gap model"),
-        MetricCard("gap/copied", "share", "revisions that repeat their draft; near 1 there is nothing to learn from"),
+        MetricCard(
+            "gap/accuracy", "share", "withheld pairs that a new gap model orders rightly; at 0.5 its rewards are noise",
+            healthy: "well above 0.5", remedy: "at 0.5 its rewards are noise: more pairs or `recipe.gapEpochs`, or `recipe.gap=separate`"),
+        MetricCard(
+            "gap/reward", "nats", "mean gap between a revision and its draft, by the gap model", healthy: "above 0",
+            remedy: "more `recipe.steps`; if it rises while held-out accuracy falls, raise `recipe.klCoefficient`"),
+        MetricCard(
+            "gap/copied", "share", "revisions that repeat their draft; near 1 there is nothing to learn from", healthy: "well below 1",
+            remedy: "more `recipe.imitationEpochs`, or a higher `recipe.temperature`"),
     ]
 
     public static let preferences: PreferenceSource? = .ownOrGiven(setting: "pairs")

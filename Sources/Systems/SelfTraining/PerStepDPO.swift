@@ -21,7 +21,9 @@ public struct PerStepDPO: PreferenceRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("pit/place", "steps", "of a wrong answer before the one that ruined it; 0: no right answer is ever begun")
+        MetricCard(
+            "pit/place", "steps", "of a wrong answer before the one that ruined it; 0: no right answer is ever begun", healthy: "above 0",
+            remedy: "0: no right answer is ever begun; easier `levels`, more `recipe.continuations`")
     ]
 
     /// The part of a wrong answer that is penalised.

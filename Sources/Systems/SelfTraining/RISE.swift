@@ -23,8 +23,12 @@ public struct RISE: RepairingRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("introspection/improved", "share", "states after an attempt in which a better attempt than the sampled one was found"),
-        MetricCard("introspection/repeated", "share", "later attempts that repeat an earlier wrong one, which are not learned"),
+        MetricCard(
+            "introspection/improved", "share", "states after an attempt in which a better attempt than the sampled one was found",
+            healthy: "above 0", remedy: "more `recipe.candidates`, or `--teacher`"),
+        MetricCard(
+            "introspection/repeated", "share", "later attempts that repeat an earlier wrong one, which are not learned", healthy: "falls",
+            remedy: "a higher `recipe.temperature`"),
     ]
 
     public static let teacherAssignment: String? = "source=teacher"

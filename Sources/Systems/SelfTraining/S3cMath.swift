@@ -21,8 +21,13 @@ public struct S3cMath: ImitationRecipe, RetractingRecipe {
 
     public static let metrics =
         StepFaults.metrics + [
-            MetricCard("steps/corrected", "share", "training solutions with a corrected step; near 1 the policy learns to err first"),
-            MetricCard("steps/taken_back", "share", "sampled responses with a mark; 0 until a candidate that writes them is promoted"),
+            MetricCard(
+                "steps/corrected", "share", "training solutions with a corrected step; near 1 the policy learns to err first",
+                healthy: "0.1 to 0.6",
+                remedy: "near 1 the model learns to err first: lower `recipe.correctedShare` or `recipe.injectedShare`"),
+            MetricCard(
+                "steps/taken_back", "share", "sampled responses with a mark; 0 until a candidate that writes them is promoted",
+                healthy: "above 0 after a promotion", remedy: "more `recipe.epochs`"),
         ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {

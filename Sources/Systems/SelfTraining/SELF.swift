@@ -20,8 +20,12 @@ public struct SELF: ImitationRecipe, SelfTaughtRecipe {
     ]
 
     public static let metrics = [
-        MetricCard("evolution/revised", "share", "first answers that the policy's critique rejects; at 0 or 1 it tells nothing apart"),
-        MetricCard("evolution/accepted", "share", "final answers that its critique accepts; at 0 teach it the role revise first"),
+        MetricCard(
+            "evolution/revised", "share", "first answers that the policy's critique rejects; at 0 or 1 it tells nothing apart",
+            healthy: "between 0 and 1", remedy: "teach the role `revise` first"),
+        MetricCard(
+            "evolution/accepted", "share", "final answers that its critique accepts; at 0 teach it the role revise first",
+            healthy: "between 0 and 1", remedy: "as for `evolution/revised`"),
     ]
 
     /// The answers that are learned.

@@ -30,8 +30,12 @@ public struct SelfSampledSolutions: Recipe {
     ]
 
     public static let metrics = [
-        MetricCard("solutions/right", "a problem", "different right solutions known at the end of a generation, the given one among them"),
-        MetricCard("solutions/begun", "a problem", "partially correct solutions that are not a prefix of a known solution"),
+        MetricCard(
+            "solutions/right", "a problem", "different right solutions known at the end of a generation, the given one among them",
+            healthy: "above 1", remedy: "1: nothing is found; more `recipe.samplesPerProblem`"),
+        MetricCard(
+            "solutions/begun", "a problem", "partially correct solutions that are not a prefix of a known solution", healthy: "above 0",
+            remedy: "more `recipe.samplesPerProblem`"),
     ]
 
     public struct Settings: FineTuningSettings {

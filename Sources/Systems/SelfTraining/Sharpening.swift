@@ -26,9 +26,12 @@ public struct Sharpening: SelfTaughtRecipe {
 
     public static let metrics = [
         MetricCard(
-            "sharpness/mass_on_best", "probability", "of a question's likeliest sampled response under the policy that sampled; rises"),
+            "sharpness/mass_on_best", "probability", "of a question's likeliest sampled response under the policy that sampled; rises",
+            healthy: "rises", remedy: "it holds or falls: nothing is sharpened"),
         MetricCard("sharpness/best_logprob", "nats a response", "of the likeliest sample under the first model"),
-        MetricCard("sharpness/mean_logprob", "nats a response", "of all samples under the first model; nears the best"),
+        MetricCard(
+            "sharpness/mean_logprob", "nats a response", "of all samples under the first model; nears the best",
+            healthy: "the mean nears the best", remedy: "nothing is sharpened"),
     ]
 
     /// The training method: imitation of the best of N, regression onto rewards, or the same online with exploration.

@@ -48,7 +48,9 @@ struct RestartDrafts: Sendable {
 
     /// The explanation of the figure that `Workshop.fitting` records.
     static let metric = MetricCard(
-        "restarts/too_long", "share", "assembled responses that exceed the token limit and are not learned; raise --maximum-tokens if high")
+        "restarts/too_long", "share",
+        "assembled responses that exceed the token limit and are not learned; raise --maximum-tokens if high", healthy: "near 0",
+        remedy: "more `--maximum-tokens`")
 }
 
 extension Workshop {

@@ -11,7 +11,9 @@ struct StepEdit: Sendable {
     let kind: FaultKind?
 
     /// The figure that `StepFaults.replies` records.
-    static let metric = MetricCard("edits/valid", "share", "replies with a changed step that does not admit its error; at 0 none is used")
+    static let metric = MetricCard(
+        "edits/valid", "share", "replies with a changed step that does not admit its error; at 0 none is used", healthy: "above 0.25",
+        remedy: "`recipe.editorEpochs=3` or `recipe.editor=program`; in `spc` more `recipe.epochs`")
 
     /// An edit of a random step, one with a calculation if there is any; nil for an empty solution.
     ///

@@ -28,14 +28,22 @@ struct StepFaults: Sendable {
 
     /// The figures that it records on judging steps.
     static let metrics = [
-        MetricCard("faults/exact", "share", "steps that the task's rules judged; the others rest on continuations or the teacher"),
-        MetricCard("faults/confirmed", "share", "changed steps that proved wrong; the others are dropped"),
+        MetricCard(
+            "faults/exact", "share", "steps that the task's rules judged; the others rest on continuations or the teacher",
+            healthy: "1 on arithmetic and countdown, 0 on files"),
+        MetricCard(
+            "faults/confirmed", "share", "changed steps that proved wrong; the others are dropped", healthy: "above 0.1",
+            remedy: "more `recipe.continuations`, or easier problems"),
     ]
 
     /// The figures that `located` and `planted` record.
     static let yieldMetrics = [
-        MetricCard("faults/located", "share", "wrong responses whose first wrong step was found; near 0 there is nothing to correct"),
-        MetricCard("faults/planted", "share", "right solutions in which a planted error made the answer wrong"),
+        MetricCard(
+            "faults/located", "share", "wrong responses whose first wrong step was found; near 0 there is nothing to correct",
+            healthy: "above 0.3", remedy: "`--teacher`, more `recipe.samplesPerProblem`, or easier problems"),
+        MetricCard(
+            "faults/planted", "share", "right solutions in which a planted error made the answer wrong", healthy: "above 0.5",
+            remedy: "solutions with one calculation a line, or `--teacher`"),
     ]
 
     /// The budget for locating the errors of this many solutions.

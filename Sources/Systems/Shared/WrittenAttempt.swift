@@ -80,8 +80,12 @@ struct RestartedResponse: Sendable {
     /// The explanations of `figures` as generations record them.
     static let metrics = [
         MetricCard("restarts/first", "share", "sampled responses whose first attempt is right"),
-        MetricCard("restarts/restarted", "share", "sampled responses that take back an attempt"),
-        MetricCard("restarts/fixed", "share", "sampled responses that begin wrong and end right"),
+        MetricCard(
+            "restarts/restarted", "share", "sampled responses that take back an attempt",
+            healthy: "restarts about as frequent as wrong first attempts", remedy: "more `recipe.epochs`"),
+        MetricCard(
+            "restarts/fixed", "share", "sampled responses that begin wrong and end right", healthy: "fixed above broken",
+            remedy: "the model cannot tell its errors: take a vote"),
         MetricCard("restarts/broken", "share", "sampled responses that begin right and end wrong"),
     ]
 }
