@@ -11,8 +11,8 @@ from urllib.parse import unquote
 from pages import markdown_files, split
 
 WORD_LIMIT = 2500
-# Written by `autodidact study --atlas`; their length is not limited.
-GENERATED = re.compile(r"Atlas/.*|docs/ATLAS\.md")
+# Written by Scripts/reference; their length is not limited.
+GENERATED = re.compile(r"Atlas/.*|docs/reference/.*")
 
 CODE_SPAN = re.compile(r"(`+).*?\1")
 # An inline link or image, the definition of a reference link, or an attribute in HTML.

@@ -105,16 +105,4 @@ struct RunMetricsTests {
         }
         #expect(labels.isEmpty, "\(labels)")
     }
-
-    @Test("docs/MONITORING.md has just these metrics, with kind, labels and help")
-    func documented() throws {
-        let root = URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent().deletingLastPathComponent()
-        let page = try String(contentsOf: root.appendingPathComponent("docs/MONITORING.md"), encoding: .utf8)
-        let rows = page.split(separator: "\n").filter { $0.hasPrefix("| `autodidact_") }.map(String.init)
-        let expected = RunMetric.definitions.map { metric in
-            let labels = metric.labels.isEmpty ? "–" : metric.labels.map { "`\($0)`" }.joined(separator: ", ")
-            return "| `\(metric.name)` | \(metric.kind.rawValue) | \(labels) | \(metric.help) |"
-        }
-        #expect(rows == expected)
-    }
 }

@@ -37,24 +37,6 @@ struct SystemGuideTests {
         #expect(lines.count > 100)
     }
 
-    @Test("the manual's table is the guide")
-    func manual() throws {
-        let verdicts = try Self.recordedVerdicts()
-        let rows = SystemGuide.situations.flatMap { situation in
-            situation.goals.enumerated().map { place, goal in
-                let have = place == 0 ? " `\(situation.name)`: \(situation.summary)" : ""
-                let page = URL(fileURLWithPath: goal.page).lastPathComponent
-                let want = "`\(goal.name)`: " + (page == "RECIPES.md" ? goal.summary : "[\(goal.summary)](\(page))")
-                let systems = goal.recommended.map { slug in
-                    verdicts[slug].map { "[`\(slug)`](../Atlas/\(slug).md) (\($0.rawValue))" } ?? "`\(slug)`"
-                }
-                let first = goal.start?.hasPrefix("improve ") == true ? "**`improve`**, then " : ""
-                return "|\(have) | \(want) | \(first)\(systems.joined(separator: ", ")) |"
-            }
-        }
-        try Self.expect(rows, in: "docs/RECIPES.md", at: { $0.hasPrefix("|") && $0.contains("`: ") })
-    }
-
     @Test("advice has the first command, and the systems with their verdicts and commands")
     func advice() throws {
         let advice = try SystemGuide.advice(have: "verifier", want: "accuracy")
