@@ -29,15 +29,15 @@ package struct JobReader {
         package init() {}
     }
 
-    private let options: Options
+    let options: Options
     /// The job, without a database in its header.
-    package private(set) var job: Job
+    package internal(set) var job: Job
     /// Remarks for the user: guesses that were made, and rows that were left out.
-    package private(set) var notes: [String] = []
+    package internal(set) var notes: [String] = []
     /// Rows that give another answer than a twin, or than the equal row that counts.
     package private(set) var contradictions: [(row: Job.Row, earlier: Job.Row)] = []
     /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
-    package private(set) var preferences: [UInt8]?
+    package internal(set) var preferences: [UInt8]?
 
     /// The name of the file that the test rows are from; nil if they are a part of the main file.
     package private(set) var testName: String?
@@ -208,7 +208,7 @@ package struct JobReader {
     }
 
     /// The rows of the file, and the earlier rows that they do not answer anew.
-    private func withRehearsed(_ rows: [Job.Row]) -> [Job.Row] {
+    func withRehearsed(_ rows: [Job.Row]) -> [Job.Row] {
         if options.rehearsed.isEmpty { return rows }
         let present = Set(rows.map(\.twin))
         let answered = Set(rows.filter { $0.reference != nil }.map(\.twin))
@@ -339,7 +339,7 @@ package struct JobReader {
         return kept.sorted { $0.line < $1.line }
     }
 
-    private func checkSize(file: String, test: String?, fewest: Int) throws(JobError) {
+    func checkSize(file: String, test: String?, fewest: Int) throws(JobError) {
         if options.isTestOnly { return }
         let counts = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0, job.answered($0).count) })
         let own = counts[.train, default: 0] + counts[.heldOut, default: 0] + (test == nil ? counts[.sealed, default: 0] : 0)
@@ -358,60 +358,6 @@ package struct JobReader {
                 "\(test): \(counted(counts[.sealed, default: 0], "row")) with an answer are too few for a test; it needs at least "
                     + "\(JobSplits.fewestMeasured), or name the training file alone")
         }
-    }
-}
-
-// MARK: - Preferences
-
-extension JobReader {
-    /// The fewest prompts of which a tenth is likely to be enough for the gate.
-    private static let fewestPreferences = 160
-
-    /// Reads pairs; they keep the splits that `run --preferences` gives them.
-    private mutating func readPreferences(_ file: File, test: File?) throws {
-        let own = try pairs(in: file), tested = try test.map { try pairs(in: $0) }
-        let testPrompts = Set((tested ?? []).map { JSONLTask.folded($0.prompt) })
-        var rows = withRehearsed(own).filter { !testPrompts.contains(JSONLTask.folded($0.prompt)) }
-        for index in rows.indices { rows[index].split = options.known.split(ofTwin: rows[index].twin) ?? rows[index].split }
-        if let tested {
-            for index in rows.indices where rows[index].split == .sealed { rows[index].split = .heldOut }
-            rows += tested.filter { options.known.split(ofTwin: $0.twin) != .train }.map {
-                Job.Row(
-                    line: $0.line, prompt: $0.prompt, conversation: $0.conversation, reference: $0.reference, response: $0.response,
-                    rejected: $0.rejected, split: .sealed)
-            }
-        }
-        preferences = PromptFile.text(
-            rows.filter { $0.split == .train }.map { row in
-                let responses: [String: JSONNode] = ["chosen": .string(row.response ?? ""), "rejected": .string(row.rejected ?? "")]
-                return JSONNode.object(responses.merging(row.conversation?.members ?? ["prompt": .string(row.prompt)]) { $1 }).text
-            })
-        var seen: Set<String> = []
-        job.rows = rows.filter { seen.insert($0.prompt).inserted }
-        let isEnough = job.answered(.heldOut).count >= JobSplits.fewestMeasured && job.answered(.sealed).count >= JobSplits.fewestMeasured
-        try checkSize(file: file.name, test: test?.name, fewest: isEnough ? JobSplits.fewestRows : Self.fewestPreferences)
-    }
-
-    private mutating func pairs(in file: File) throws -> [Job.Row] {
-        let content = try PreferenceFile(file.bytes, named: file.name), pairs = zip(content.lines, content.preferences).filter(\.1.isPair)
-        let leftOut = content.omissions.count + content.preferences.count - pairs.count
-        if leftOut > 0 { notes.append("\(counted(leftOut, "row")) of \(file.name) left out: not a pair of responses") }
-        notes += content.remarks.map { "\(file.name): \($0)" }
-        return pairs.map { line, pair in
-            Job.Row(
-                line: line, prompt: pair.question.prompt, conversation: pair.question.conversation, reference: pair.chosen,
-                response: pair.chosen, rejected: pair.rejected,
-                split: pair.question.split)
-        }
-    }
-
-    /// Refuses single responses marked good or bad: without pairs a test cannot show that a model got better.
-    private static func refuseUnpairedPreferences(_ rows: [JobFields], in file: String) throws(JobError) {
-        let marks = Set(rows.map { $0["completion"] == nil ? "" : $0["label"]?.anything.lowercased() ?? "" })
-        guard marks == ["true", "false"] else { return }
-        throw JobError(
-            "\(file): the rows mark single responses as good or bad, which gives a test nothing to compare; write pairs with 'chosen' and "
-                + "'rejected', or use 'autodidact run kto --preferences \(file.shellWord) --task TASK'")
     }
 }
 
