@@ -21,6 +21,21 @@ package struct StoredImprovement: Sendable {
 
     package var id: String { folder.id }
 
+    /// An improvement in the JSON list of a store's improvements.
+    package struct Entry: Encodable, Sendable {
+        let id: String
+        let state: RunState
+        /// The model, as the user named it.
+        let model: String
+        let seconds: Double
+        /// The ids of its stages, the newest first; empty if it trained no language model.
+        let runs: [String]
+        /// The result of the final test; absent until it is finished.
+        let result: ImprovementResult?
+    }
+
+    package var entry: Entry { Entry(id: id, state: state, model: model, seconds: seconds, runs: stages.map(\.id), result: result) }
+
     /// Reads an improvement; `runs` are all runs of the store.
     init(_ folder: ImprovementFolder, among runs: [RunOverview], in store: RunStore) throws {
         let record = try folder.record(as: Record.self)
