@@ -17,6 +17,8 @@ struct DelimitedHeader: Sendable {
     private let text: String
     /// The refusal of a first record that holds data, with names that fit the whole columns; nil if the records differ in width.
     private var missingHeader: TaskFileFault?
+    /// Whether the records below show that the first is a header, however long its names are.
+    private var isCertain = false
 
     /// The most lines above the names.
     static let mostTitles = 10
@@ -47,7 +49,8 @@ struct DelimitedHeader: Sendable {
             text: String(decoding: first, as: UTF8.self))
         // Two known names make a header for certain, and most files have them.
         if !header.mayBeQuiz, names.count(where: columns.isRead) < 2, let sample = TableSample(text) {
-            if columns.infersNames, sample.lacksHeader(columns: columns) {
+            header.isCertain = TableSample.isHeader(sample.records[0], above: sample.records.dropFirst())
+            if columns.infersNames, !header.isCertain, sample.lacksHeader(columns: columns) {
                 let named = DelimitedHeader(
                     separator: sample.separator, line: 1, written: [], names: sample.names, mayBeQuiz: false, text: "")
                 return (named, RecordReader(text))
@@ -74,7 +77,7 @@ struct DelimitedHeader: Sendable {
             names = Self.likelyNames(of: written)
         } else if names.count(where: { !$0.isEmpty }) < 2, !names.contains(where: { !$0.isEmpty && columns.isRead($0) }) {
             throw RowFileFault(line: line, fault: .noJSON(line: text.withoutOuterSpace, looksLikeCSV: false))
-        } else if let fault = Self.fault(of: names, separator: String(UnicodeScalar(separator)), columns: columns) {
+        } else if let fault = Self.fault(of: names, separator: String(UnicodeScalar(separator)), columns: columns, isCertain: isCertain) {
             if case .noHeader = fault, let missingHeader { throw RowFileFault(line: line, fault: missingHeader) }
             throw RowFileFault(line: line, fault: fault)
         }
@@ -187,9 +190,9 @@ struct DelimitedHeader: Sendable {
     }
 
     /// The fault of a header that holds data instead of names, or one name twice; nil if it has none.
-    static func fault(of header: [String], separator: String, columns: ColumnNames) -> TaskFileFault? {
+    static func fault(of header: [String], separator: String, columns: ColumnNames, isCertain: Bool) -> TaskFileFault? {
         let known = header.filter { !$0.isEmpty }
-        if !known.contains(where: columns.isRead), known.contains(where: TableSample.isData) {
+        if !isCertain, !known.contains(where: columns.isRead), known.contains(where: TableSample.isData) {
             return .noHeader(likely: likelyNames(of: header), separator: separator)
         }
         return known.first { name in known.count { $0 == name } > 1 }.map { .repeatedColumn($0) }

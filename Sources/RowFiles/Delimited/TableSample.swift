@@ -4,10 +4,11 @@ import Texts
 struct TableSample {
     let separator: UInt8
     /// At least one, all of the same width.
-    private let records: [[String]]
+    let records: [[String]]
 
     private static let mostRecords = 300
     private static let fewestRecords = 5
+    private static let fewestBelowHeader = 30
 
     /// Samples a text with the separator that gives nearly all records the same number of cells; nil if none does.
     init?(_ text: ArraySlice<UInt8>) {
@@ -29,6 +30,20 @@ struct TableSample {
     /// Whether a cell cannot be a name: names are short, and neither numbers nor questions.
     static func isData(_ cell: String) -> Bool {
         Double(cell) != nil || cell.count > 40 || cell.contains("?") || cell.split(separator: " ").count > 2
+    }
+
+    /// Whether a record clearly names the columns below it: it has words above numbers, or a value outside a closed set of labels.
+    static func isHeader(_ first: [String], above rows: some Sequence<[String]>) -> Bool {
+        let sample: [[String]] = Array(rows.prefix(mostRecords))
+        var differs = false
+        for (column, name) in first.enumerated() where !name.isEmpty {
+            let cells: [String] = sample.compactMap { $0.dropFirst(column).first }.filter { !$0.isEmpty }
+            let counts: [String: Int] = Dictionary(grouping: cells) { $0.lowercased() }.mapValues(\.count)
+            guard name.contains(where: \.isLetter), counts[name.lowercased()] == nil else { return false }
+            guard cells.count >= fewestBelowHeader else { continue }
+            if cells.allSatisfy({ Double($0) != nil }) || counts.values.allSatisfy({ $0 > 2 }) { differs = true }
+        }
+        return differs
     }
 
     /// Whether the first record is clearly a row like the others.

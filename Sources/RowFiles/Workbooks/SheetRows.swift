@@ -33,8 +33,9 @@ struct SheetRows {
         let width = records.reduce(header.cells.count) { max($0, $1.cells.count) }
         written = header.cells + repeatElement("", count: width - header.cells.count)
         names = header.cells.map { columns.common($0.withoutOuterSpace) }
+        let isCertain = TableSample.isHeader(header.cells, above: records.map { $0.cells })
         // Without a separator, the message offers no shell command: that would damage a workbook.
-        if let fault = DelimitedHeader.fault(of: names, separator: "", columns: columns) {
+        if let fault = DelimitedHeader.fault(of: names, separator: "", columns: columns, isCertain: isCertain) {
             throw RowFileFault(line: header.number, unit: .row, fault: fault)
         }
     }
