@@ -43,11 +43,23 @@ struct AnswerSurvey {
         column = JobColumns.key(all.first.flatMap { columns.readableAnswer(in: $0.row) }?.field ?? "")
     }
 
+    /// The survey of the rows whose answers do not mark a missing value.
+    static func withoutMissingValues(_ rows: [JobFields], columns: JobColumns, numbers: NumberStyle) -> AnswerSurvey {
+        let stated = MissingValues(in: columns, areScores: false).removed(from: rows)
+        let scored = MissingValues(in: columns, areScores: true).removed(from: stated)
+        if scored.count < stated.count {
+            let survey = AnswerSurvey(scored, columns: columns, numbers: numbers)
+            if survey.kind(hasDatabase: false) == .scores { return survey }
+        }
+        return AnswerSurvey(stated, columns: columns, numbers: numbers)
+    }
+
     /// Recognises the job.
     func kind(hasDatabase: Bool) -> JobKind {
         if hasDatabase { return .queries }
         if callsTools { return .toolCalls }
         if JobColumns.queryNames.contains(column) && share({ $0.lowercased().contains("select ") }) > 0.5 { return .queries }
+        if columns.answerMark != nil && share({ $0.hasPrefix("SELECT ") }) > 0.5 { return .queries }
         if rows.contains(where: JobColumns.hasTests) { return .programs }
         if rows.prefix(20).contains(where: Self.hasChoices) { return .choices }
         if columns.answers != nil { return columns.areFlags == true ? .labelSets : .objects }
@@ -70,12 +82,21 @@ struct AnswerSurvey {
         switch kind {
         case .labels:
             let labels = Set(sample.map { LabelVerifier.key($0.text) })
+            if labels.contains("o"), sample.contains(where: { $0.text.hasPrefix("B-") || $0.text.hasPrefix("I-") }) {
+                return "each row is labelled on its own; if the rows are the tokens of sentences, save them as CoNLL: a token and its tag "
+                    + "in each line, and an empty line after each sentence"
+            }
+            if isNamedLikeScores, share({ number(in: $0) != nil }) > 0.5, let gap = labels.intersection(MissingValues.words).min() {
+                return "'\(gap.shown)' counts as a label; if it marks a missing score, empty those cells or add --kind scores"
+            }
             let joined = labels.filter { Self.parts(of: $0).count > 1 && Self.parts(of: $0).allSatisfy { labels.contains($0) } }
             return joined.min().map { "'\($0.shown)' counts as one label; if a cell may hold several labels, add --kind label-sets" }
         case .labelSets where columns.answers == nil:
             let other = share(Self.isJSON) > 0.9 ? "if the order counts, add --kind objects" : "if a cell is one label, add --kind labels"
             let blanks = answers.count < rows.count ? "; an empty cell is an unknown answer, so write [] for no label" : ""
             return "each answer is a set of labels in any order; " + other + blanks
+        case .labelSets where answers.count < rows.count:
+            return "a row whose label columns are all empty has an unknown answer; if it has no label, write 0 in one of them"
         case .scores: return "a score counts by its distance from the answer; if only an equal number is right, add --kind numbers"
         case .calculations: return "the model writes an expression, and its value is the response; for the value alone, add --kind numbers"
         case .exact: return "case, accents, signs and zeros count in the answers; if they should not, add --kind short-answers"
@@ -346,7 +367,7 @@ extension JobFields {
     /// The column that lists several right texts.
     static let referencesName = "references"
 
-    private static let passageNames: Set = ["context", "passage", "paragraph", "story", "article", "document"]
+    static let passageNames: Set = ["context", "passage", "paragraph", "story", "article", "document"]
 
     /// The text that the row's question is about; nil if it has none.
     var passage: String? {

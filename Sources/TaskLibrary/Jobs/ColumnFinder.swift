@@ -122,11 +122,35 @@ struct ColumnFinder {
         guard let longest = others.count == 1 ? others[0] : table.longest(of: others) else {
             throw JobError("\(file): no column holds a prompt (the columns are \(table.listed)); add a column 'text' or 'prompt'")
         }
-        if others.count == 1 { columns.prompt = others } else { guess([longest], as: .prompt, among: others) }
+        // Lists and objects beside a column such as `question_text` hold its tokens or annotations.
+        let texts = others.filter { name in !table.holds(name, only: Self.isNested) }
+        let isClear = others.count == 1 || texts == [longest] && JobColumns.key(longest).contains("question")
+        if isClear { columns.prompt = [longest] } else { guess([longest], as: .prompt, among: others) }
+    }
+
+    private static func isNested(_ value: JSONNode) -> Bool {
+        switch value {
+        case .array, .object: true
+        default: false
+        }
+    }
+
+    /// A column such as `Context` beside a plain question; the rows' shape reads it only in small letters.
+    private var capitalisedPassage: String? {
+        guard table.names.contains("question"), let first = table.firstRows(with: "question", atMost: 1).first,
+            columns.readableQuestion(in: first)?.turns.last?.text == first["question"]?.anything.withoutOuterSpace
+        else { return nil }
+        return table.others(besides: columns.named).first { name in
+            name != name.lowercased() && JobFields.passageNames.contains(name.lowercased()) && table.length(of: name) > Self.labelLength
+        }
     }
 
     /// Looks for a column that is named like a prompt, and that the rows' shape would leave out or repeat.
     private mutating func checkShape() {
+        if let passage = capitalisedPassage {
+            columns.prompt = [passage, "question"]
+            return
+        }
         let rows = table.rows.prefix(50)
         let repeating = rows.count { row in
             guard case .string(let body)? = row.members["body"], let question = row.members["question"] else { return false }
@@ -203,7 +227,7 @@ struct ColumnFinder {
         let shaped = hasShape ? ["prompt", "question", "problem", "instruction", "input", "context", "passage", "messages"] : []
         let others = table.others(besides: columns.prompt + shaped + JobColumns.solutionNames)
         let hasPrompt = hasShape || !columns.prompt.isEmpty
-        let flags = others.filter(table.holdsFlags)
+        let flags = others.filter { name in table.holdsFlags(name) || table.holds(name, only: { LabelSetVerifier.flag($0) != nil }) }
         let rare = others.filter { Self.rareAnswerNames.contains(JobColumns.key($0)) }
         let possible = Self.possibleAnswerNames.compactMap { name in others.first { JobColumns.key($0) == name } }.first
         if rare.count == 1 {
@@ -225,10 +249,13 @@ struct ColumnFinder {
             ambiguities = []
             guess([pair[1]], as: .answer, among: pair)
             guess([pair[0]], as: .prompt, among: pair)
+        } else if let column = columns.prompt.first, columns.prompt.count == 1, let mark = table.answerMark(in: column) {
+            columns.answerMark = mark
+            columns.impliedAnswer = column
         } else {
             throw JobError(
                 "\(file): no row has an answer (the columns are \(table.listed)); give at least \(JobSplits.fewestRows) rows one, "
-                    + "in a column 'answer' or 'label', or name their column with --answer-field")
+                    + "in a column 'answer' or 'label', or name their column with --answer-field (plain text alone cannot be learned)")
         }
     }
 

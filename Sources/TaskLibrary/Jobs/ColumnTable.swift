@@ -55,13 +55,26 @@ struct ColumnTable {
         return found
     }
 
+    /// The mark between prompt and answer, if a column's texts hold both.
+    func answerMark(in column: String) -> String? {
+        JoinedText.mark(in: firstRows(with: column, atMost: 50).compactMap { $0[column]?.anything })
+    }
+
     /// The columns that an option names, with commas between several.
     func columns(named option: String) -> [String] {
         has(option) ? [option] : option.split(separator: ",").map { String($0).withoutOuterSpace }
     }
 
-    /// Whether a column holds only 0 and 1, or false and true.
-    func holdsFlags(_ column: String) -> Bool { rows.allSatisfy { row in row[column].map { JobColumns.flag($0) != nil } ?? true } }
+    /// Whether a column holds only 0 and 1, false and true, or ticks.
+    func holdsFlags(_ column: String) -> Bool { holds(column) { JobColumns.flag($0) != nil } }
+
+    /// Whether all values of a column pass a test, apart from a spreadsheet's errors.
+    func holds(_ column: String, only test: (JSONNode) -> Bool) -> Bool {
+        for row in rows {
+            if let value = row[column], !test(value), !MissingValues.errors.contains(value.anything) { return false }
+        }
+        return true
+    }
 
     /// Whether one column holds lists of words, and the other as many tags.
     func holdsTokens(_ column: String, taggedIn tagColumn: String) -> Bool {

@@ -13,6 +13,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var areFlags: Bool?
     /// True if the prompt's column holds lists of tokens beside their tags, which are joined by spaces.
     package var joinsTokens: Bool?
+    /// The text that precedes the answer, if the prompt's column holds both.
+    var answerMark: String?
     /// The column of a worked solution, of an equation, or of a query's result.
     package var solution: String?
     /// The system message that all rows share.
@@ -50,6 +52,7 @@ package struct JobColumns: Sendable, Hashable, Codable {
         }
         + [
             ["premise", "hypothesis"], ["sentence1", "sentence2"], ["question1", "question2"], ["text1", "text2"], ["text_a", "text_b"],
+            ["sentence_1", "sentence_2"], ["question_1", "question_2"], ["text_1", "text_2"], ["sentence_a", "sentence_b"],
         ]
     /// Names that say that a column holds class labels.
     static let labelNames = ["label", "label_text", "label_name", "category", "class", "intent", "sentiment", "topic", "tag"]
@@ -144,9 +147,13 @@ extension JobColumns {
             guard let value = row[column] else { return nil }
             stated = (column, value)
             if case .array = value {} else { stated.value = .string(value.anything) }
+            if let answerMark, let joined = JoinedText(value.anything, mark: answerMark) { stated.value = .string(joined.prompt) }
             if joinsTokens == true, let tokens = Self.tokens(value) { stated.value = .string(tokens.joined(separator: " ")) }
         } else {
-            do { stated = try TaskRow.prompt(in: row.members, fields: RowFields()) } catch {
+            var members = row.members
+            // Another file may have `Context` for the `context` that the model has learned with.
+            for name in impliedPrompt ?? [] where members[name] == nil { members[name] = row[name] }
+            do { stated = try TaskRow.prompt(in: members, fields: RowFields()) } catch {
                 guard case .missing = error else { throw error }
                 return nil
             }
@@ -177,7 +184,12 @@ extension JobColumns {
             var members: [String: JSONNode] = [:]
             for column in answers { members[column] = row[column].map { areFlags == true ? Self.flag($0) ?? $0 : $0 } }
             if members.isEmpty { return nil }
+            for column in answers where areFlags == true && members[column] == nil { members[column] = .number("0") }
             return (answers.joined(separator: ","), .object(members))
+        }
+        if let answerMark, let column = prompt.first {
+            guard let text = row[column]?.anything, let stated = JoinedText(text, mark: answerMark)?.answer else { return nil }
+            return (column, .string(stated))
         }
         if let answer {
             guard case .string(let text)? = row[answer] else { return row[answer].map { (row.name(of: answer) ?? answer, $0) } }
@@ -200,11 +212,12 @@ extension JobColumns {
         return prompt + (answers ?? []) + single.compactMap(\.self)
     }
 
-    /// The number 0 or 1 that a value states; nil if it states neither.
+    /// The number 0 or 1 that a value states, also as a tick or as a spreadsheet's truth value; nil if it states neither.
     static func flag(_ value: JSONNode) -> JSONNode? {
         switch value.anything.withoutOuterSpace.lowercased() {
-        case "0", "0.0", "false": .number("0")
-        case "1", "1.0", "true": .number("1")
+        case "0", "0.0", "false", "falsch", "faux", "falso", "onwaar", "☐": .number("0")
+        case "1", "1.0", "true", "wahr", "vrai", "verdadero", "verdadeiro", "vero", "waar": .number("1")
+        case "x", "✓", "✔", "✔\u{FE0F}", "✅", "☑", "☒": .number("1")
         default: nil
         }
     }
@@ -293,6 +306,16 @@ extension JobColumns {
         impliedPrompt = shown.isEmpty ? nil : shown
         unread = left.isEmpty ? nil : left
         decisive = columns.decisiveColumn(among: left.filter { !Self.metadataNames.contains(Self.key($0)) }, in: table)
+    }
+
+    /// The prompt's columns and those left out, if together they tell so many answered rows apart; else nil.
+    func widerPrompt(telling count: Int, apartAmong rows: [JobFields]) -> [String]? {
+        let table = ColumnTable(rows: rows.filter { readableAnswer(in: $0) != nil })
+        let added = table.others(besides: Self.answerNames).filter { unread?.contains($0) == true }
+        let all: [String] = (prompt.isEmpty ? impliedPrompt ?? [] : prompt) + added
+        guard !added.isEmpty, !all.contains(where: { $0.contains(",") || RowFields.mayEndInReply($0) }) else { return nil }
+        let prompts: [[String]] = table.rows.map { row in all.map { JSONLTask.folded(row[$0]?.anything ?? "") } }
+        return Set(prompts).count >= count ? all : nil
     }
 
     /// The first column that resolves most contradictions, if at least one row in twenty has one.

@@ -52,7 +52,7 @@ extension Job.Header {
         if let given {
             kind = given
         } else {
-            let survey = AnswerSurvey(rows, columns: columns, numbers: file.numbers)
+            let survey = AnswerSurvey.withoutMissingValues(rows, columns: columns, numbers: file.numbers)
             let found = survey.kind(hasDatabase: hasDatabase)
             // Other kinds give prompts and responses the form that their own verifier reads.
             let isJudged = found == .text && JudgeRowVerifier.owns(own?.description ?? "")

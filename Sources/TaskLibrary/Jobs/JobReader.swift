@@ -86,10 +86,13 @@ package struct JobReader {
         try Self.refuseUnpairedPreferences(all, in: file.name)
         let doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
         if job.header.kind == .queries && !hasDatabase && !all.contains(where: { $0["setup"] ?? $0["schema"] != nil }) {
-            throw JobError("\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database")
+            throw JobError(
+                "\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database, or to compare them "
+                    + "as text without running them, add --kind exact")
         }
         let columns = job.header.columns
         var reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
+        if kind != .exact && options.verifier == nil { reader.missing = MissingValues(in: columns, areScores: job.header.kind == .scores) }
         if job.header.kind == .passages {
             let answers: [JSONNode] = all.compactMap { columns.readableAnswer(in: $0)?.value.spelled }
             reader.blankIsUnanswerable = !answers.contains { RightAnswers.all(in: $0).isEmpty }
@@ -108,6 +111,9 @@ package struct JobReader {
             tested = parsed.file.repeating(own)
             testName = candidate.name
         }
+        if let mark = columns.answerMark {
+            notes.append("each text is cut at its last '\(mark.withoutOuterSpace)' into a prompt and an answer")
+        }
         if let doubt { notes.append(doubt) }
         if job.header.kind == .shortAnswers, options.verifier == nil,
             all.contains(where: { RightAnswers.all(in: columns.readableAnswer(in: $0)?.value ?? .null).count > 1 })
@@ -118,6 +124,7 @@ package struct JobReader {
             notes.append("no column of \(file.name) is learned as the answer; if one has right responses, name it with --answer-field")
         }
         if job.header.kind == .labels { try fixLabels(of: &rows, test: &tested, in: file.name) }
+        if job.header.kind == .labelSets { noteNewLabels(inSets: rows, test: tested ?? [], of: file.name) }
         if job.header.kind == .choices && job.header.columns.solution == nil {
             job.header.labels = Set(rows.compactMap(\.response) + (options.learned?.labels ?? [])).sorted()
         }
@@ -133,7 +140,8 @@ package struct JobReader {
         contradictions = splits.contradictions
         note(splits, of: main.file, isTrained: isTrained)
         dropCorrectedLabels()
-        try checkSize(file: file.name, test: testName, fewest: JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured))
+        let fewest = JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured)
+        try checkSize(file: file.name, test: testName, fewest: fewest, sources: all)
         if isTrained {
             let turns = ChatTurns(of: job, sources: sources, known: options.known)
             if let remark = turns.add(to: &job) { notes.append(remark) }
@@ -227,11 +235,16 @@ package struct JobReader {
         let reading = try reader.reading(of: parsed.file, first: sources.map(\.fields))
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()
+        var gaps: [(line: Int, mark: String)] = []
         let work = LongWork("reading \(name)", of: sources.count, "rows")
         defer { work.end() }
         for (source, fields) in sources {
             try Task.checkCancellation()
             work.advance()
+            if let mark = reader.missing?.mark(in: fields) {
+                gaps.append((line: source.number, mark: mark))
+                continue
+            }
             do throws(TaskFileFault) {
                 guard let row = try reader.row(source, fields, as: reading) else {
                     empty.append(source.number)
@@ -246,8 +259,14 @@ package struct JobReader {
             }
         }
         notes += remarks.sentences(unit: unit).map { "\(name): \($0)" }
+        if let first = gaps.first {
+            let place = unit.place(first.line, in: name)
+            notes.append("\(counted(gaps.count, "row")) left out whose answer marks a missing value, such as '\(first.mark)' (\(place))")
+        }
         if let first = faults.first {
-            guard TaskRows.mayOmit(faults.count, besides: rows.count) else {
+            // These kinds are recognised if nine answers of ten are numbers.
+            let isNumeric = [JobKind.numbers, .scores, .calculations].contains(job.header.kind)
+            guard TaskRows.mayOmit(faults.count, besides: rows.count) || isNumeric && 9 * faults.count <= rows.count else {
                 throw TaskFileError(file: name, line: first.line, unit: unit, fault: first.fault, others: faults.count - 1)
             }
             notes.append(
@@ -305,8 +324,9 @@ package struct JobReader {
         }
         job.header.labels = Set(spellings.values).sorted()
         if job.header.labels.count == 1 && !options.isTestOnly {
-            throw JobError(
-                "\(file): every answer is '\(job.header.labels[0].shown)'; add rows with other labels, or name another --answer-field")
+            let hasBlanks = rows.contains { $0.reference == nil }
+            let remedy = hasBlanks ? "an empty cell is an unknown answer, so fill in the other labels" : "add rows with other labels"
+            throw JobError("\(file): every answer is '\(job.header.labels[0].shown)'; \(remedy), or name another --answer-field")
         }
         func respelled(_ row: Job.Row) -> Job.Row {
             guard let label = row.response.flatMap({ spellings[LabelVerifier.key($0)] }) else { return row }
@@ -329,6 +349,22 @@ package struct JobReader {
         }
     }
 
+    /// Reports the labels that the model has not learned, and those that only test rows have.
+    private mutating func noteNewLabels(inSets rows: [Job.Row], test: [Job.Row], of file: String) {
+        func keys(_ answer: String?) -> [String] { answer.flatMap { LabelSetVerifier.keys(in: $0) } ?? [] }
+        let names: [String] = options.learned?.codec?.names ?? []
+        let learned = Set(names.map(LabelVerifier.key)).union(names.flatMap { keys($0) })
+        let own = Set(rows.flatMap { keys($0.response) })
+        let added = own.subtracting(learned)
+        if !learned.isEmpty, let first = added.min() {
+            notes.append("\(file) has \(counted(added.count, "label")) that the model has not learned, such as '\(first.shown)'")
+        }
+        let unknown = Set(test.flatMap { keys($0.response) }).subtracting(own).subtracting(learned)
+        if let first = unknown.min() {
+            notes.append("the test rows have \(counted(unknown.count, "label")) that \(file) lacks, such as '\(first.shown)'")
+        }
+    }
+
     /// A random part of a very large file.
     private mutating func limited(_ rows: [Job.Row], in file: String) -> [Job.Row] {
         guard rows.count > Self.mostRows else { return rows }
@@ -339,7 +375,7 @@ package struct JobReader {
         return kept.sorted { $0.line < $1.line }
     }
 
-    func checkSize(file: String, test: String?, fewest: Int) throws(JobError) {
+    func checkSize(file: String, test: String?, fewest: Int, sources: [JobFields] = []) throws(JobError) {
         if options.isTestOnly { return }
         let counts = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0, job.answered($0).count) })
         let own = counts[.train, default: 0] + counts[.heldOut, default: 0] + (test == nil ? counts[.sealed, default: 0] : 0)
@@ -349,9 +385,14 @@ package struct JobReader {
                     "\(file): the model was trained on so many of these rows that too few are left to measure it; add at least "
                         + "\(2 * JobSplits.fewestMeasured) new rows with an answer")
             }
+            var advice = ""
+            if own < fewest, let wider = job.header.columns.widerPrompt(telling: fewest, apartAmong: sources) {
+                advice = "; the content of other columns tells the rows apart, so if the model needs it, add: --prompt-field "
+                advice += wider.joined(separator: ",").shown.shellWord
+            }
             throw JobError(
                 "\(file): \(counted(own, "different row")) with an answer are too few to learn from some and prove it on others; add rows: "
-                    + "at least \(max(fewest, own + 1)) are needed, and a few hundred are better")
+                    + "at least \(max(fewest, own + 1)) are needed, and a few hundred are better\(advice)")
         }
         if let test, counts[.sealed, default: 0] < JobSplits.fewestMeasured {
             throw JobError(

@@ -8,6 +8,8 @@ struct JobRowReader {
     let hasDatabase: Bool
     /// Whether an empty cell marks a question as unanswerable, since the file has no lists that could be empty.
     var blankIsUnanswerable = false
+    /// The marks for which a row is left out; nil if every answer counts as it is written.
+    var missing: MissingValues?
 
     /// The facts that hold for a whole file, such as its decimal sign and whether choices count from 0.
     func reading(of file: RowFile, first rows: [JobFields]) throws(TaskFileError) -> RowReading {
@@ -92,7 +94,7 @@ struct JobRowReader {
             }
             // A value may have its unit in parentheses.
             let parts = stated.value.anything.split(separator: "(" as Character)
-            guard parts.count == 2, parts[1].first?.isLetter == true else { return stated }
+            guard parts.count == 2, let first = parts[1].first, !first.isNumber, !" .+-−".contains(first) else { return stated }
             return (stated.field, .string(String(parts[0]).withoutOuterSpace))
         default:
             return stated
