@@ -97,12 +97,13 @@ package struct JobReader {
             let answers: [JSONNode] = all.compactMap { columns.readableAnswer(in: $0)?.value.spelled }
             reader.blankIsUnanswerable = !answers.contains { RightAnswers.all(in: $0).isEmpty }
         }
-        var rows = try await read(sources, of: main, by: reader)
+        let usable = try await read(sources, of: main, by: reader)
+        var rows = usable.rows
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
             let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds)
             let offered = withoutBadReplies(parsed, fields: fields)
-            let own = try await read(offered, of: parsed, by: reader)
+            let own = try await read(offered, of: parsed, by: reader).rows
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
             guard test != nil || Set(own.compactMap(\.reference)).count > 1 else {
                 notes.append("\(candidate.name) has no answers to test on, and is not used")
@@ -143,7 +144,7 @@ package struct JobReader {
         let fewest = JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured)
         try checkSize(file: file.name, test: testName, fewest: fewest, sources: all)
         if isTrained {
-            let turns = ChatTurns(of: job, sources: sources, known: options.known)
+            let turns = ChatTurns(of: job, sources: sources, known: options.known, cut: usable.cut)
             if let remark = turns.add(to: &job) { notes.append(remark) }
         }
         let learned = options.isTestOnly && options.verifier == nil ? options.learned : nil
@@ -223,8 +224,10 @@ package struct JobReader {
         return rows + options.rehearsed.filter { !($0.reference == nil ? present : answered).contains($0.twin) }
     }
 
-    /// The rows of a file that can be used; a few that cannot are left out with a note.
-    private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> [Job.Row] {
+    /// The rows of a file that can be used, and the chats among them that were cut; a few unusable rows are left out with a note.
+    private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> (
+        rows: [Job.Row], cut: [FirstCalls.Chat]
+    ) {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
         if let note = parsed.note { notes.append(note) }
@@ -298,10 +301,9 @@ package struct JobReader {
         if job.header.kind == .passages, case let count = rows.count(where: { $0.reference == PassageVerifier.noAnswer }), count > 0 {
             notes.append("\(name): the right response to \(counted(count, "unanswerable question")) is '\(PassageVerifier.noAnswer)'")
         }
-        if job.header.kind == .toolCalls, let caveat = ToolCallVerifier.caveat(references: rows.compactMap(\.reference)) {
-            notes.append("\(name): \(caveat)")
-        }
-        return rows
+        let calls = FirstCalls(rows, sources: sources, header: job.header, file: name, areGoals: options.areGoals)
+        notes += calls.notes
+        return (rows: calls.rows, cut: calls.cut)
     }
 
     /// Gives each label one spelling, the learned one or else its most frequent, and records the set.
