@@ -25,6 +25,14 @@ struct JobColumnTests {
             ["", "k¶;Well, lamp § flickers", "Well, lamp 7 flickers", "k1"],
             ["", "§\tlamp§\tk¶", "lamp7", "k1"],
             ["", "lamp § is on,lamp § is lit,k¶", "text1: lamp 7 is on\ntext2: lamp 7 is lit", "k1"],
+            ["What did they write?,Who took the call?", "the lamp § flickers,k¶", "the lamp 7 flickers", "k1"],
+            ["Sentence 1,Sentence 2,Score", "a§,b§,§.5", "sentence_1: a7\nsentence_2: b7", "7.5"],
+            ["Context,Question,Answer", "The hall lamp has number §,q,§", "Context: The hall lamp has number 7\nquestion: q", "7"],
+            ["Text;Loud;Warm", "m§;WAHR;FALSCH", "m7", #"{"Loud": 1, "Warm": 0}"#],
+            ["Text,Loud,Warm", "m§,Yes,No", "m7", #"{"Loud": "Yes", "Warm": "No"}"#],
+            ["", #"{"question_text":"m§","parts":["m"],"label":"k¶"}"#, "m7", "k1"],
+            ["", #"{"text":"Q: m§\r\nA: k¶"}"#, "Q: m7", "k1"],
+            ["", #"{"text":"m§\n\n### Response:\nk¶</s>"}"#, "m7", "k1"],
             ["text,batch,gold_label", "m§,b§,k¶", "m7", "k1"],
             [
                 "body,question,answer", "A shelf holds § old lamps.,A shelf holds § old lamps. Odd?,k¶", "A shelf holds 7 old lamps. Odd?",
@@ -98,6 +106,14 @@ struct JobColumnTests {
         let rows = try await job(lines, following: message).rows
         #expect(message.contains("could be in column"))
         #expect(rows.first { $0.prompt == file[2] }?.response == file[3])
+    }
+
+    @Test("that make enough different rows are advised if the prompt's own do not")
+    func tooFewPrompts() async throws {
+        let lines = Self.lines("id,text,Price in euros,label", "§,m¶,§,k¶")
+        let message = await refusal { _ = try await scratch.job("rows.csv", lines) }
+        #expect(message.hasSuffix("--prompt-field 'text,Price in euros'"))
+        #expect(try await job(lines, following: message).rows.count == 60)
     }
 
     @Test("of chats that cannot be read are refused with the cause")

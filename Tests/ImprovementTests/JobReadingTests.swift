@@ -48,6 +48,15 @@ struct JobReadingTests {
         let calls = job.rows.filter { $0.response?.contains("find") == true }
         #expect(job.header.kind == .text && job.rows.count == 96 && calls.count == 36)
         #expect(Set(calls.map(\.line)).isDisjoint(with: job.rows.filter { $0.split != .train }.map(\.line)))
+
+        let lines: [String] = (0..<60).map { chat.replacing("N", with: "\($0)") }
+        let notes = try await scratch.job("rows.jsonl", lines).notes
+        #expect(notes.contains { $0.contains("earlier calls are not tested") && $0.hasSuffix("add --kind tool-calls") })
+        let calling = try await scratch.job("rows.jsonl", lines) { $0.kind = .toolCalls }.job
+        let measured = calling.rows.filter { $0.split != .train }
+        #expect(measured.count == 24 && measured.allSatisfy { $0.reference?.contains("find") == true })
+        #expect(calling.answered(.train).count == 72)
+        #expect(Set(measured.map(\.line)).isDisjoint(with: calling.answered(.train).map(\.line)))
     }
 
     @Test("of replies that are marked good or bad, the good ones are the answers")
@@ -98,6 +107,56 @@ struct JobReadingTests {
         let rows: [String] = given.map { "same,k\($0)" }
         let job = try await scratch.job("rows.csv", Self.labelled + rows).job
         #expect(job.rows.filter { $0.prompt == "same" }.compactMap(\.response) == [counting])
+    }
+
+    @Test("a tick is 1 and an empty cell 0, and a row without a tick has no answer")
+    func ticks() async throws {
+        let cells = ["x,", ",X", "✓,1", ","]
+        let rows: [String] = (0..<80).map { "m\($0),\(cells[$0 % 4])" }
+        let prepared = try await scratch.job("rows.csv", ["text,a,b"] + rows)
+        let expected: [String?] = [#"{"a": 1, "b": 0}"#, #"{"a": 0, "b": 1}"#, #"{"a": 1, "b": 1}"#, nil]
+        #expect(prepared.job.header.kind == .labelSets)
+        #expect(prepared.job.rows.prefix(4).map(\.response) == expected)
+        #expect(prepared.notes.contains { $0.hasSuffix("write 0 in one of them") })
+    }
+
+    @Test("missing scores are left out with a note", arguments: ["#N/A", "#DIV/0!", "NaN", "-"])
+    func missingScores(mark: String) async throws {
+        let rows: [String] = (0..<80).map { $0 < 20 ? "m\($0),\(mark)" : "m\($0),\($0).5" }
+        let prepared = try await scratch.job("rows.csv", ["text,score"] + rows)
+        #expect(prepared.job.header.kind == .scores && prepared.job.rows.count == 60)
+        #expect(prepared.notes.contains { $0.hasPrefix("20 rows left out whose answer marks a missing value, such as '\(mark)'") })
+    }
+
+    @Test("'none' may be a label, and a spreadsheet's error may not")
+    func missingLabels() async throws {
+        let job = try await scratch.job("rows.csv", Self.labelled + ["odd,none", "lost,#N/A"]).job
+        #expect(job.header.labels == ["k0", "k1", "none"])
+    }
+
+    @Test("a few words among calculations are left out with a note")
+    func wordsAmongNumbers() async throws {
+        let rows: [String] = (0..<80).map { $0 < 6 ? "q\($0),,Ada" : "q\($0),\($0)+2,\($0 + 2) (°C)" }
+        let prepared = try await scratch.job("rows.csv", ["question,equation,answer"] + rows)
+        #expect(prepared.job.header.kind == .calculations && prepared.job.rows.count == 74)
+        #expect(prepared.notes.contains { $0.hasPrefix("6 rows left out that cannot be used") })
+    }
+
+    @Test("a label that only the test's sets have is named")
+    func newLabelInSets() async throws {
+        let rows: [String] = (0..<60).map { #"{"text":"m\#($0)","labels":["z","k\#($0 % 3)"]}"# }
+        let tested: [String] = (0..<12).map { #"{"text":"t\#($0)","labels":["z","k\#($0 % 4)"]}"# }
+        let prepared = try await scratch.job("rows.jsonl", rows) { $0.test = try scratch.write("test.jsonl", tested) }
+        #expect(prepared.notes.contains { $0.hasPrefix("the test rows have 1 label that") && $0.hasSuffix("'k3'") })
+    }
+
+    @Test("queries without a database are learned as text, with the option that the refusal names")
+    func queriesAsText() async throws {
+        let rows: [String] = (0..<60).map { #"{"text":"Q: bus \#($0)\nA: SELECT \#($0) FROM bus"}"# }
+        let message = await refusal { _ = try await scratch.job("rows.jsonl", rows) }
+        let job = try await scratch.job("rows.jsonl", rows) { $0.kind = .exact }.job
+        #expect(message.hasSuffix("add --kind exact"))
+        #expect(job.rows[7].response == "SELECT 7 FROM bus")
     }
 
     @Test("a full stop makes no other label, and the user is told")
