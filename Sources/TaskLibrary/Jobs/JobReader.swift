@@ -29,15 +29,15 @@ package struct JobReader {
         package init() {}
     }
 
-    private let options: Options
+    let options: Options
     /// The job, without a database in its header.
-    package private(set) var job: Job
+    package internal(set) var job: Job
     /// Remarks for the user: guesses that were made, and rows that were left out.
-    package private(set) var notes: [String] = []
+    package internal(set) var notes: [String] = []
     /// Rows that give another answer than a twin, or than the equal row that counts.
     package private(set) var contradictions: [(row: Job.Row, earlier: Job.Row)] = []
     /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
-    package private(set) var preferences: [UInt8]?
+    package internal(set) var preferences: [UInt8]?
 
     /// The name of the file that the test rows are from; nil if they are a part of the main file.
     package private(set) var testName: String?
@@ -86,20 +86,24 @@ package struct JobReader {
         try Self.refuseUnpairedPreferences(all, in: file.name)
         let doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
         if job.header.kind == .queries && !hasDatabase && !all.contains(where: { $0["setup"] ?? $0["schema"] != nil }) {
-            throw JobError("\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database")
+            throw JobError(
+                "\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database, or to compare them "
+                    + "as text without running them, add --kind exact")
         }
         let columns = job.header.columns
         var reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
+        if kind != .exact && options.verifier == nil { reader.missing = MissingValues(in: columns, areScores: job.header.kind == .scores) }
         if job.header.kind == .passages {
             let answers: [JSONNode] = all.compactMap { columns.readableAnswer(in: $0)?.value.spelled }
             reader.blankIsUnanswerable = !answers.contains { RightAnswers.all(in: $0).isEmpty }
         }
-        var rows = try await read(sources, of: main, by: reader)
+        let usable = try await read(sources, of: main, by: reader)
+        var rows = usable.rows
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
             let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds)
             let offered = withoutBadReplies(parsed, fields: fields)
-            let own = try await read(offered, of: parsed, by: reader)
+            let own = try await read(offered, of: parsed, by: reader).rows
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
             guard test != nil || Set(own.compactMap(\.reference)).count > 1 else {
                 notes.append("\(candidate.name) has no answers to test on, and is not used")
@@ -107,6 +111,9 @@ package struct JobReader {
             }
             tested = parsed.file.repeating(own)
             testName = candidate.name
+        }
+        if let mark = columns.answerMark {
+            notes.append("each text is cut at its last '\(mark.withoutOuterSpace)' into a prompt and an answer")
         }
         if let doubt { notes.append(doubt) }
         if job.header.kind == .shortAnswers, options.verifier == nil,
@@ -118,6 +125,7 @@ package struct JobReader {
             notes.append("no column of \(file.name) is learned as the answer; if one has right responses, name it with --answer-field")
         }
         if job.header.kind == .labels { try fixLabels(of: &rows, test: &tested, in: file.name) }
+        if job.header.kind == .labelSets { noteNewLabels(inSets: rows, test: tested ?? [], of: file.name) }
         if job.header.kind == .choices && job.header.columns.solution == nil {
             job.header.labels = Set(rows.compactMap(\.response) + (options.learned?.labels ?? [])).sorted()
         }
@@ -133,9 +141,10 @@ package struct JobReader {
         contradictions = splits.contradictions
         note(splits, of: main.file, isTrained: isTrained)
         dropCorrectedLabels()
-        try checkSize(file: file.name, test: testName, fewest: JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured))
+        let fewest = JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured)
+        try checkSize(file: file.name, test: testName, fewest: fewest, sources: all)
         if isTrained {
-            let turns = ChatTurns(of: job, sources: sources, known: options.known)
+            let turns = ChatTurns(of: job, sources: sources, known: options.known, cut: usable.cut)
             if let remark = turns.add(to: &job) { notes.append(remark) }
         }
         let learned = options.isTestOnly && options.verifier == nil ? options.learned : nil
@@ -208,15 +217,17 @@ package struct JobReader {
     }
 
     /// The rows of the file, and the earlier rows that they do not answer anew.
-    private func withRehearsed(_ rows: [Job.Row]) -> [Job.Row] {
+    func withRehearsed(_ rows: [Job.Row]) -> [Job.Row] {
         if options.rehearsed.isEmpty { return rows }
         let present = Set(rows.map(\.twin))
         let answered = Set(rows.filter { $0.reference != nil }.map(\.twin))
         return rows + options.rehearsed.filter { !($0.reference == nil ? present : answered).contains($0.twin) }
     }
 
-    /// The rows of a file that can be used; a few that cannot are left out with a note.
-    private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> [Job.Row] {
+    /// The rows of a file that can be used, and the chats among them that were cut; a few unusable rows are left out with a note.
+    private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> (
+        rows: [Job.Row], cut: [FirstCalls.Chat]
+    ) {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
         if let note = parsed.note { notes.append(note) }
@@ -227,11 +238,16 @@ package struct JobReader {
         let reading = try reader.reading(of: parsed.file, first: sources.map(\.fields))
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()
+        var gaps: [(line: Int, mark: String)] = []
         let work = LongWork("reading \(name)", of: sources.count, "rows")
         defer { work.end() }
         for (source, fields) in sources {
             try Task.checkCancellation()
             work.advance()
+            if let mark = reader.missing?.mark(in: fields) {
+                gaps.append((line: source.number, mark: mark))
+                continue
+            }
             do throws(TaskFileFault) {
                 guard let row = try reader.row(source, fields, as: reading) else {
                     empty.append(source.number)
@@ -246,8 +262,14 @@ package struct JobReader {
             }
         }
         notes += remarks.sentences(unit: unit).map { "\(name): \($0)" }
+        if let first = gaps.first {
+            let place = unit.place(first.line, in: name)
+            notes.append("\(counted(gaps.count, "row")) left out whose answer marks a missing value, such as '\(first.mark)' (\(place))")
+        }
         if let first = faults.first {
-            guard TaskRows.mayOmit(faults.count, besides: rows.count) else {
+            // These kinds are recognised if nine answers of ten are numbers.
+            let isNumeric = [JobKind.numbers, .scores, .calculations].contains(job.header.kind)
+            guard TaskRows.mayOmit(faults.count, besides: rows.count) || isNumeric && 9 * faults.count <= rows.count else {
                 throw TaskFileError(file: name, line: first.line, unit: unit, fault: first.fault, others: faults.count - 1)
             }
             notes.append(
@@ -279,10 +301,9 @@ package struct JobReader {
         if job.header.kind == .passages, case let count = rows.count(where: { $0.reference == PassageVerifier.noAnswer }), count > 0 {
             notes.append("\(name): the right response to \(counted(count, "unanswerable question")) is '\(PassageVerifier.noAnswer)'")
         }
-        if job.header.kind == .toolCalls, let caveat = ToolCallVerifier.caveat(references: rows.compactMap(\.reference)) {
-            notes.append("\(name): \(caveat)")
-        }
-        return rows
+        let calls = FirstCalls(rows, sources: sources, header: job.header, file: name, areGoals: options.areGoals)
+        notes += calls.notes
+        return (rows: calls.rows, cut: calls.cut)
     }
 
     /// Gives each label one spelling, the learned one or else its most frequent, and records the set.
@@ -305,8 +326,9 @@ package struct JobReader {
         }
         job.header.labels = Set(spellings.values).sorted()
         if job.header.labels.count == 1 && !options.isTestOnly {
-            throw JobError(
-                "\(file): every answer is '\(job.header.labels[0].shown)'; add rows with other labels, or name another --answer-field")
+            let hasBlanks = rows.contains { $0.reference == nil }
+            let remedy = hasBlanks ? "an empty cell is an unknown answer, so fill in the other labels" : "add rows with other labels"
+            throw JobError("\(file): every answer is '\(job.header.labels[0].shown)'; \(remedy), or name another --answer-field")
         }
         func respelled(_ row: Job.Row) -> Job.Row {
             guard let label = row.response.flatMap({ spellings[LabelVerifier.key($0)] }) else { return row }
@@ -329,6 +351,22 @@ package struct JobReader {
         }
     }
 
+    /// Reports the labels that the model has not learned, and those that only test rows have.
+    private mutating func noteNewLabels(inSets rows: [Job.Row], test: [Job.Row], of file: String) {
+        func keys(_ answer: String?) -> [String] { answer.flatMap { LabelSetVerifier.keys(in: $0) } ?? [] }
+        let names: [String] = options.learned?.codec?.names ?? []
+        let learned = Set(names.map(LabelVerifier.key)).union(names.flatMap { keys($0) })
+        let own = Set(rows.flatMap { keys($0.response) })
+        let added = own.subtracting(learned)
+        if !learned.isEmpty, let first = added.min() {
+            notes.append("\(file) has \(counted(added.count, "label")) that the model has not learned, such as '\(first.shown)'")
+        }
+        let unknown = Set(test.flatMap { keys($0.response) }).subtracting(own).subtracting(learned)
+        if let first = unknown.min() {
+            notes.append("the test rows have \(counted(unknown.count, "label")) that \(file) lacks, such as '\(first.shown)'")
+        }
+    }
+
     /// A random part of a very large file.
     private mutating func limited(_ rows: [Job.Row], in file: String) -> [Job.Row] {
         guard rows.count > Self.mostRows else { return rows }
@@ -339,7 +377,7 @@ package struct JobReader {
         return kept.sorted { $0.line < $1.line }
     }
 
-    private func checkSize(file: String, test: String?, fewest: Int) throws(JobError) {
+    func checkSize(file: String, test: String?, fewest: Int, sources: [JobFields] = []) throws(JobError) {
         if options.isTestOnly { return }
         let counts = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0, job.answered($0).count) })
         let own = counts[.train, default: 0] + counts[.heldOut, default: 0] + (test == nil ? counts[.sealed, default: 0] : 0)
@@ -349,69 +387,20 @@ package struct JobReader {
                     "\(file): the model was trained on so many of these rows that too few are left to measure it; add at least "
                         + "\(2 * JobSplits.fewestMeasured) new rows with an answer")
             }
+            var advice = ""
+            if own < fewest, let wider = job.header.columns.widerPrompt(telling: fewest, apartAmong: sources) {
+                advice = "; the content of other columns tells the rows apart, so if the model needs it, add: --prompt-field "
+                advice += wider.joined(separator: ",").shown.shellWord
+            }
             throw JobError(
                 "\(file): \(counted(own, "different row")) with an answer are too few to learn from some and prove it on others; add rows: "
-                    + "at least \(max(fewest, own + 1)) are needed, and a few hundred are better")
+                    + "at least \(max(fewest, own + 1)) are needed, and a few hundred are better\(advice)")
         }
         if let test, counts[.sealed, default: 0] < JobSplits.fewestMeasured {
             throw JobError(
                 "\(test): \(counted(counts[.sealed, default: 0], "row")) with an answer are too few for a test; it needs at least "
                     + "\(JobSplits.fewestMeasured), or name the training file alone")
         }
-    }
-}
-
-// MARK: - Preferences
-
-extension JobReader {
-    /// The fewest prompts of which a tenth is likely to be enough for the gate.
-    private static let fewestPreferences = 160
-
-    /// Reads pairs; they keep the splits that `run --preferences` gives them.
-    private mutating func readPreferences(_ file: File, test: File?) throws {
-        let own = try pairs(in: file), tested = try test.map { try pairs(in: $0) }
-        let testPrompts = Set((tested ?? []).map { JSONLTask.folded($0.prompt) })
-        var rows = withRehearsed(own).filter { !testPrompts.contains(JSONLTask.folded($0.prompt)) }
-        for index in rows.indices { rows[index].split = options.known.split(ofTwin: rows[index].twin) ?? rows[index].split }
-        if let tested {
-            for index in rows.indices where rows[index].split == .sealed { rows[index].split = .heldOut }
-            rows += tested.filter { options.known.split(ofTwin: $0.twin) != .train }.map {
-                Job.Row(
-                    line: $0.line, prompt: $0.prompt, conversation: $0.conversation, reference: $0.reference, response: $0.response,
-                    rejected: $0.rejected, split: .sealed)
-            }
-        }
-        preferences = PromptFile.text(
-            rows.filter { $0.split == .train }.map { row in
-                let responses: [String: JSONNode] = ["chosen": .string(row.response ?? ""), "rejected": .string(row.rejected ?? "")]
-                return JSONNode.object(responses.merging(row.conversation?.members ?? ["prompt": .string(row.prompt)]) { $1 }).text
-            })
-        var seen: Set<String> = []
-        job.rows = rows.filter { seen.insert($0.prompt).inserted }
-        let isEnough = job.answered(.heldOut).count >= JobSplits.fewestMeasured && job.answered(.sealed).count >= JobSplits.fewestMeasured
-        try checkSize(file: file.name, test: test?.name, fewest: isEnough ? JobSplits.fewestRows : Self.fewestPreferences)
-    }
-
-    private mutating func pairs(in file: File) throws -> [Job.Row] {
-        let content = try PreferenceFile(file.bytes, named: file.name), pairs = zip(content.lines, content.preferences).filter(\.1.isPair)
-        let leftOut = content.omissions.count + content.preferences.count - pairs.count
-        if leftOut > 0 { notes.append("\(counted(leftOut, "row")) of \(file.name) left out: not a pair of responses") }
-        notes += content.remarks.map { "\(file.name): \($0)" }
-        return pairs.map { line, pair in
-            Job.Row(
-                line: line, prompt: pair.question.prompt, conversation: pair.question.conversation, reference: pair.chosen,
-                response: pair.chosen, rejected: pair.rejected,
-                split: pair.question.split)
-        }
-    }
-
-    /// Refuses single responses marked good or bad: without pairs a test cannot show that a model got better.
-    private static func refuseUnpairedPreferences(_ rows: [JobFields], in file: String) throws(JobError) {
-        let marks = Set(rows.map { $0["completion"] == nil ? "" : $0["label"]?.anything.lowercased() ?? "" })
-        guard marks == ["true", "false"] else { return }
-        throw JobError(
-            "\(file): the rows mark single responses as good or bad, which gives a test nothing to compare; write pairs with 'chosen' and "
-                + "'rejected', or use 'autodidact run kto --preferences \(file.shellWord) --task TASK'")
     }
 }
 
