@@ -11,18 +11,27 @@ struct AutodidactCommand: AsyncParsableCommand {
         abstract: "A language model teaches itself a task that can be checked, and proves that it got better.",
         discussion: """
             Start with 'autodidact improve FILE --time 20m' on rows of your own. Without a file, try 'autodidact run': it takes the \
-            embedded base model, lets it practise, keeps only what is better on problems it has not seen, and ends with a paired \
-            comparison and an HTML report.
+            embedded base model, lets it practise, keeps only what is better on problems it has not seen, and ends with a comparison \
+            of before and after, and an HTML report.
 
             Exit codes: 0 done, 1 the work failed, 2 wrong usage or bad input, 130 interrupted.
             """,
         version: Versions.engine,
-        subcommands: [
-            ImproveCommand.self, ApplyCommand.self, CompareCommand.self, RunCommand.self, PlanCommand.self, CheckCommand.self,
-            VoteCommand.self, FitCommand.self,
-            EvalCommand.self, RecipesCommand.self, SolversCommand.self, TasksCommand.self,
-            ModelsCommand.self, RunsCommand.self, RollbackCommand.self, ReportCommand.self, ExportCommand.self, ServeCommand.self,
-            StudyCommand.self, PretrainCommand.self, BenchCommand.self, DoctorCommand.self,
+        groupedSubcommands: [
+            CommandGroup(
+                name: "Main",
+                subcommands: [ImproveCommand.self, ApplyCommand.self, EvalCommand.self, ServeCommand.self, ExportCommand.self]),
+            CommandGroup(
+                name: "Data and model",
+                subcommands: [CheckCommand.self, VoteCommand.self, ModelsCommand.self, TasksCommand.self]),
+            CommandGroup(
+                name: "Method",
+                subcommands: [
+                    CompareCommand.self, RunCommand.self, PlanCommand.self, RecipesCommand.self, SolversCommand.self, FitCommand.self,
+                ]),
+            CommandGroup(name: "Result", subcommands: [RunsCommand.self, ReportCommand.self, RollbackCommand.self]),
+            CommandGroup(name: "Research", subcommands: [StudyCommand.self, PretrainCommand.self]),
+            CommandGroup(name: "Machine", subcommands: [DoctorCommand.self, BenchCommand.self]),
         ]
     )
 
