@@ -344,6 +344,7 @@ extension Workshop {
             try Task.checkCancellation()
             let chunk = Array(sequences[first..<min(first + sequencesPerCall, sequences.count)])
             logprobs += try await policy.logprobs(ofEpisodes: chunk)
+            work.reach(first + chunk.count)
             meter.charge(phase)
         }
         tally.addScored(sequences, for: phase)

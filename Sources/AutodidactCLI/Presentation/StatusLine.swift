@@ -140,16 +140,25 @@ struct WorkProgress: Sendable {
         /// The work's name and progress, and its remaining time at the pace so far.
         func text(at now: Duration) -> (state: String, left: String?) {
             let present = work.done, total = Double(work.total)
-            let amount =
-                work.unit.map { "\(Int(present)) of \(work.total) \($0)" }
-                ?? (total > 0 ? "\(Int(100 * present / total)) %" : nil)
-            let state = work.name + (amount.map { ": " + $0 } ?? "")
+            let state = work.name + (amount(present, at: now).map { ": " + $0 } ?? "")
             guard present > done, present < total else { return (state, nil) }
             let pace = (present - done) / ((now - at) / .seconds(1)), left = (total - present) / pace
             // Downloads also show their speed, which users can judge.
             let speed = work.unit == "MB" ? "\(Figures.plain(pace.rounded())) MB/s" : nil
             let words = [speed, left < 1 ? nil : "about \(Figures.seconds(left)) left"].compactMap(\.self)
             return (state, words.isEmpty ? nil : words.joined(separator: ", "))
+        }
+
+        /// The finished units, or their share; until either is above zero, the size of the work and its time so far.
+        private func amount(_ present: Double, at now: Duration) -> String? {
+            if let unit = work.unit, present >= 1 { return "\(Int(present)) of \(work.total) \(unit)" }
+            let percent = work.total > 0 ? Int(100 * present / Double(work.total)) : 0
+            if percent > 0 { return "\(percent) %" }
+            var parts: [String] = []
+            if let unit = work.unit, work.total > 1 { parts.append("\(work.total) \(unit)") }
+            let seconds: Double = (now - self.at) / .seconds(1)
+            if seconds >= 1 { parts.append("\(Figures.seconds(seconds.rounded(.down))) so far") }
+            return parts.isEmpty ? nil : parts.joined(separator: ", ")
         }
     }
 

@@ -10,11 +10,21 @@ struct WorkProgressTests {
         let work = LongWork("evaluating", of: 480, "responses")
         var course = WorkProgress()
         course.see([work], at: .seconds(10))
-        #expect(course.text(at: .seconds(12)) == "evaluating: 0 of 480 responses")
+        #expect(course.text(at: .seconds(12)) == "evaluating: 480 responses, 2 s so far")
         work.advance(by: 120)
         #expect(course.text(at: .seconds(30)) == "evaluating: 120 of 480 responses, about 1 min 0 s left")
         work.advance(by: 1_000)
         #expect(course.text(at: .seconds(40)) == "evaluating: 480 of 480 responses")
+    }
+
+    @Test("shows a share until the first unit is finished")
+    func firstUnit() {
+        let work = LongWork("answering", of: 2, "rows")
+        var course = WorkProgress()
+        course.see([work], at: .zero)
+        #expect(course.text(at: .zero) == "answering: 2 rows")
+        work.advance(byParts: LongWork.partsOfUnit / 2)
+        #expect(course.text(at: .seconds(2)) == "answering: 25 %, about 6 s left")
     }
 
     @Test("tells the speed of what comes over a network")
@@ -56,7 +66,7 @@ struct WorkProgressTests {
         var course = WorkProgress()
         course.see(works, at: .zero)
         works[2].advance(by: 4)
-        #expect(course.text(at: .seconds(2)) == "study a: 0 of 4 cells; a step: 4 of 8 sequences, about 2 s left")
+        #expect(course.text(at: .seconds(2)) == "study a: 4 cells, 2 s so far; a step: 4 of 8 sequences, about 2 s left")
         works[0].advance()
         #expect(course.text(at: .seconds(60)) == "study a: 1 of 4 cells, about 3 min 0 s left; a step: 4 of 8 sequences")
         course.see([], at: .seconds(61))

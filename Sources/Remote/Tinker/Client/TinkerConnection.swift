@@ -257,8 +257,11 @@ extension TinkerConnection {
     ) async throws -> [Request.Outcome] {
         let isOrdered = requests.contains { $0.idempotency == .numbered }
         let futures = try await Self.inTurn(requests, open: isOrdered ? 1 : open) { try await queue($0, isDeduplicated: isDeduplicated) }
-        return try await Self.inTurn(Array(zip(requests, futures)), open: open) { request, future in
-            try await outcome(of: request, promised: future, isDeduplicated: isDeduplicated, renumbered: renumbered)
+        let work = WorkBoard.current?.underWay
+        return try await Self.inTurn(Array(zip(requests, futures)), open: open) { request, future -> Request.Outcome in
+            let result = try await outcome(of: request, promised: future, isDeduplicated: isDeduplicated, renumbered: renumbered)
+            if let sample = request as? Sample { work?.advance(by: sample.numSamples) }
+            return result
         }
     }
 
