@@ -50,7 +50,7 @@ struct JobAsking {
         guard let file else { return }
         if let goal = request.ask { try await ask(until: goal, about: prepared, keepingIn: file, pausing: &watch) }
         prepared.add(try file.answers(), from: file.path)
-        environment.notify(prepared.job.summary())
+        environment.notify(prepared.job.plainSummary)
     }
 
     private func ask(until goal: Int, about prepared: PreparedJob, keepingIn file: LabelFile, pausing watch: inout Stopwatch) async throws {

@@ -26,7 +26,7 @@ extension CommandLineTests {
                 let done = try Self.object(try await place.run("rollback", id, "--reason", "too terse", "--json"))
                 #expect(done["to"] as? Int == 0 && done["incumbent"] as? Int == 0 && done["reason"] as? String == "too terse")
                 #expect(done["fromHash"] as? String == before["weightsHash"] as? String && done["at"] is Double)
-                #expect(try await place.run("rollback", id).failed(2, naming: "base is still the incumbent"))
+                #expect(try await place.run("rollback", id).failed(2, naming: "base is still its current model"))
                 let shown = try Self.object(try await place.run("runs", "show", id, "--json"))
                 #expect(shown["rolledBackTo"] as? Int == 0 && shown["weightsHash"] as? String == done["weightsHash"] as? String)
                 let lineage = try #require(shown["lineage"] as? [String: Any])

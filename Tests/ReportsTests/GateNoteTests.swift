@@ -23,7 +23,7 @@ struct GateNoteTests {
         }
     }
 
-    @Test("stands with its note in the log of a run and in the report")
+    @Test("stands with its note in the report, and without it in the log of a run")
     func shown() throws {
         var dossier = try SampleRun.dossier(generations: 1)
         let record = dossier.generations[0], decision = Self.decision(low: 0.001, high: 0.04, p: 0.06)
@@ -32,7 +32,7 @@ struct GateNoteTests {
             tokensSampled: 1, tokensTrained: 1, metrics: [:], evaluation: record.evaluation, decision: decision, seconds: PhaseSeconds())
         dossier.generations = [noted]
         var log = PlainLog(at: .zero)
-        #expect(log.line(for: .generationCommitted(noted), at: .zero)?.hasSuffix("only p counts as proof") == true)
+        #expect(log.line(for: .generationCommitted(noted), at: .zero)?.hasSuffix("not shown to be better: figures") == true)
         #expect(ParsedPage(HTMLReport.html(for: dossier)).text.contains("only p counts as proof"))
     }
 }

@@ -162,7 +162,7 @@ struct HTMLReportTests {
     func noClaims() throws {
         var dossier = try SampleRun.dossier(generations: 1)
         dossier.summary = try SampleRun.summary(changed: false)
-        #expect(HTMLReport.html(for: dossier).contains("Unchanged: no candidate passed the gate"))
+        #expect(HTMLReport.html(for: dossier).contains("Unchanged: no update was kept"))
         dossier.summary = try SampleRun.summary(changed: false, before: 0)
         #expect(HTMLReport.html(for: dossier).contains("Unchanged: no response to the sealed problems was judged right"))
         dossier.summary = try SampleRun.summary(skill: 0.25)

@@ -28,8 +28,8 @@ struct LiveDisplayTests {
         #expect(lines[0] == "expert-iteration on countdown · seedling · seed 1                     1 min 20 s")
         #expect(lines[1] == "generation 4 of 8  sampling  ████████████████████░░░░░░░░░░░░░░░░░░░░  2048/4096")
         #expect(lines[2].hasPrefix("about 1 min 5") && lines[2].contains(" left · 12.0 k tokens/s · 512 samples/s"))
-        #expect(lines[3].hasPrefix("held-out  ▁") && lines[3].contains("mean@8"))
-        #expect(lines[4].hasPrefix("gate      ") && lines[4].contains("rolled back"))
+        #expect(lines[3].hasPrefix("held-out  ▁") && lines[3].contains("accuracy"))
+        #expect(lines[4].hasPrefix("updates   ") && lines[4].contains("rolled back"))
     }
 
     @Test("what is being done just now has a line of its own")

@@ -88,7 +88,7 @@ struct SafetyReportTests {
         let summary = try #require(dossier.summary)
         let text = runSummaryText(
             summary: summary, records: dossier.generations, manifest: dossier.manifest, reportPath: nil, color: .none)
-        #expect(text.contains("Ungated: every candidate was kept, better or not") && text.contains("gate        none: "))
+        #expect(text.contains("Ungated: every candidate was kept, better or not") && text.contains("updates     all "))
         let page = ParsedPage(HTMLReport.html(for: dossier)).text
         #expect(page.contains("was not gated") && page.contains("refused no candidate"))
         #expect(!text.contains("paused  ") && !page.contains("stayed paused"), "what refuses nothing pauses nothing")

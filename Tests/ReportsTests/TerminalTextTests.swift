@@ -24,11 +24,12 @@ struct TerminalTextTests {
         ]
         let lines = events.enumerated().compactMap { log.line(for: $1, at: .seconds(70 * $0)) }
         #expect(lines.count == 5)
-        #expect(lines[0].hasPrefix("[0 s] base on 200 held-out problems: mean@8 "))
+        #expect(lines[0].hasPrefix("[0 s] base on 200 held-out problems: accuracy "))
         #expect(lines[1] == "[2 min 20 s] generation 1 of 8")
         #expect(lines[2] == "[4 min 40 s] generation 1 drew its first 20 samples, 1.00 k tokens")
-        #expect(lines[3] == "[7 min 0 s] generation 1 \(record.decision.outcome.rawValue): \(record.decision.explanation)")
-        #expect(lines[4].hasPrefix("[8 min 10 s] finished: sealed problems mean@8 "))
+        let reason = PlainWords.sentence(record.decision.reason)
+        #expect(lines[3] == "[7 min 0 s] generation 1 \(record.decision.outcome.rawValue): \(reason)")
+        #expect(lines[4].hasPrefix("[8 min 10 s] finished: sealed problems accuracy "))
         #expect(lines.allSatisfy { !$0.contains("\n") && !$0.contains("\u{1B}") })
     }
 
@@ -86,14 +87,15 @@ struct TerminalTextTests {
             No improvement shown
 
               4 sealed problems  before                 after
-              mean@2              0.0 %  [0.0, 60.2]  100.0 %  [39.8, 100.0]
-              pass@2              0.0 %  [0.0, 60.2]  100.0 %  [39.8, 100.0]
-              greedy              0.0 %  [0.0, 49.0]  100.0 %  [51.0, 100.0]
+              accuracy, sampled   0.0 %  [0.0, 60.2]  100.0 %  [39.8, 100.0]
+              solved in 2 tries   0.0 %  [0.0, 60.2]  100.0 %  [39.8, 100.0]
+              accuracy, greedy    0.0 %  [0.0, 49.0]  100.0 %  [51.0, 100.0]
 
-              difference  +100.0 points [100.0, 100.0], p = 0.125, n = 4
-              note        interval (bootstrap) and p (sign-flip test) are two methods, and disagree about 0 here: take it as not shown
-              greedy      4 won, 0 lost, p = 0.125
-              gate        0 promoted, 0 rolled back in 0 generations
+              difference  +100.0 points [100.0, 100.0] on 4 problems, within the noise
+              note        the result is borderline; more problems could decide it
+              greedy      4 became right, 0 became wrong, within the noise
+              brackets    95 % intervals
+              updates     0 promoted, 0 rolled back in 0 generations
               tokens      0 sampled, 0 trained
               time        1 min 40 s: sample 1 min 0 s · verify 0 s · train 30 s · evaluate 9 s · write 0 s · unexplained 1 s
               weights     b
@@ -164,7 +166,7 @@ struct TerminalTextTests {
         #expect(text(.none).contains("Better on problems it had never seen"))
     }
 
-    @Test("interval and p-value that disagree about 0 are said to be two methods, others are not")
+    @Test("interval and p-value that disagree about 0 get a note, others do not")
     func disagreement() {
         func lines(_ low: Double, _ high: Double, p: Double) -> [String] {
             let comparison = PairedComparison(
@@ -172,7 +174,7 @@ struct TerminalTextTests {
                 mcNemarP: 1)
             return comparisonFacts(comparison).map(\.0)
         }
-        let (plain, noted) = (["difference", "greedy"], ["difference", "note", "greedy"])
+        let (plain, noted) = (["difference", "greedy", "brackets"], ["difference", "note", "greedy", "brackets"])
         #expect(lines(0.01, 0.04, p: 0.003) == plain && lines(-0.04, -0.01, p: 0.003) == plain && lines(-0.01, 0.04, p: 0.2) == plain)
         #expect(lines(0.001, 0.04, p: 0.06) == noted && lines(-0.04, 0.001, p: 0.04) == noted && lines(0, 0, p: 1) == plain)
     }
@@ -182,7 +184,7 @@ struct TerminalTextTests {
         let before = SampleRun.evaluation(skill: 0.2, split: .heldOut, hash: "a")
         let after = SampleRun.evaluation(skill: 0.5, split: .heldOut, hash: "b", seed: 4)
         let single = evaluationText(model: "seedling", task: "countdown", result: before, color: .none)
-        #expect(single.hasPrefix("seedling on countdown\n  200 held-out problems\n  mean@8"))
+        #expect(single.hasPrefix("seedling on countdown\n  200 held-out problems\n  accuracy, sampled"))
         #expect(single.hasSuffix("43.2 k tokens, 24.2 for each sample, 0 unscorable"))
         let both = comparisonText(
             task: "countdown", incumbent: ("seedling", before), candidate: ("/models/x", after),

@@ -112,7 +112,7 @@ struct RollbackTests {
             #expect(throws: StoreError.self, "it stands there") { try store.rollBack("otter-1", to: 3, reason: "", at: 1) }
             #expect(throws: StoreError.unknownRun("otter-9", nearest: "otter-1")) { try store.rollBack("otter-9", reason: "", at: 1) }
             _ = try store.rollBack("otter-1", to: 0, reason: "", at: 1)
-            #expect(throws: StoreError.nothingToRollBack(run: "otter-1", reason: "its base is still the incumbent")) {
+            #expect(throws: StoreError.nothingToRollBack(run: "otter-1", reason: "its base is still its current model")) {
                 try store.rollBack("otter-1", reason: "", at: 1)
             }
             #expect(try store.rollbacks(of: "otter-1").count == 1)

@@ -40,7 +40,7 @@ public struct GateSettings: Sendable, Hashable, Codable {
         [
             "enabled": "false = keep every candidate; the run is marked as ungated wherever it is shown",
             "confidence": "probability that a run makes no false promotion in any generation (one-sided); 0.5 = keep unless behind",
-            "minimumImprovement": "improvement in mean@k that a candidate must exceed, as a share (0.01 = one point)",
+            "minimumImprovement": "improvement in sampled accuracy that a candidate must exceed, as a share (0.01 = one point)",
             "greedyLevel": "one-sided level at which greedy losses refuse a candidate; 0 = never",
         ]
     }

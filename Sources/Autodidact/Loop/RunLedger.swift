@@ -87,7 +87,7 @@ public enum RunLedgerError: Error, Hashable, Sendable, CustomStringConvertible {
         switch self {
         case .alreadyFinished(let runID): "run \(runID) is already finished"
         case .nothingCommitted(let runID): "run \(runID) stopped before its baseline was committed; start a new run"
-        case .noPreviousIncumbent: "the recipe needs the incumbent before the present one, and this ledger does not keep it"
+        case .noPreviousIncumbent: "the recipe needs the model before the current one, and this ledger does not keep it"
         }
     }
 }

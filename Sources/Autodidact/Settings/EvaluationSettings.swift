@@ -47,7 +47,7 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
     public static var help: [String: String] {
         [
             "problems": "held-out problems that the gate reads every generation",
-            "samplesPerProblem": "samples of each held-out and sealed problem: the k of mean@k",
+            "samplesPerProblem": "samples of each held-out and sealed problem",
             "temperature": "temperature of evaluation; greedy responses are decoded separately, or at 0 are the only sample",
             "sealedProblems": "sealed problems, read once at the end; 0 = none, and the result is that of the held-out problems",
             "stopsEarly": "stop reading held-out problems once the gate's decision is certain (needs generations=1)",

@@ -167,7 +167,7 @@ public struct RetentionSettings: SettingsGroup {
     public var problems = 300
 
     /// The loss in mean@k that is accepted, as a share.
-    @Setting("loss in mean@k of a protected task that is accepted, as a share (0.01 = one point)", 0...0.5)
+    @Setting("loss in sampled accuracy of a protected task that is accepted, as a share (0.01 = one point)", 0...0.5)
     public var margin = 0.01
 
     /// The one-sided level, over all tests of one look, at which a larger loss refuses a candidate.
@@ -220,7 +220,7 @@ public struct StoreSettings: Sendable, Hashable, Codable {
     /// One line for each key.
     public static var help: [String: String] {
         [
-            "keepWeights": "promoted states besides base and incumbent that keep their weights, for 'autodidact rollback'",
+            "keepWeights": "promoted states besides the base and the current one that keep their weights, for 'autodidact rollback'",
             "keepEpisodes": "newest generations that keep their episodes",
         ]
     }

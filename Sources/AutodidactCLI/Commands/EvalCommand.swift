@@ -8,8 +8,8 @@ import Systems
 struct EvalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "eval", abstract: "Measure a model on held-out problems, or compare two.",
-        discussion: "With --test FILE it reads every row, and answers as 'apply' does. With --task it reads the problems on which the "
-            + "gate of a run decides. Rows that a model was trained on are never measured. "
+        discussion: "With --test FILE it reads every row, and answers as 'apply' does. With --task it reads the problems on which a "
+            + "run judges its updates. Rows that a model was trained on are never measured. "
             + "--set also takes the keys of a --solver.")
 
     @Option(help: "\(ModelName.help), or openai+http://HOST:PORT/v1#MODEL.")
@@ -146,7 +146,8 @@ extension EvalOutcome {
     func text(color: TerminalColor) -> String {
         let summaries: [EvalResultJSON] = [summary, comparison?.summary].compactMap(\.self)
         let winners: [String] = summaries.compactMap { entry in entry.winner.map { "\(shortName(entry.model)) answers with its \($0)." } }
-        let parts = [accuracyText(color: color), measuresText(of: summaries, color: color), winners.joined(separator: "\n")]
+        var parts = [accuracyText(color: color), winners.joined(separator: "\n")]
+        parts.insert(measuresText(of: summaries, color: color), at: hasPrimaryMeasure ? 0 : 1)
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
 
@@ -159,7 +160,7 @@ extension EvalOutcome {
             var cells = [first[index].name]
             for value in values { cells.append("\(value.text) \(value.intervalText ?? "")") }
             if let difference = values.last?.differenceText, let pValue = values.last?.pValue {
-                cells.append("\(difference), \(Figures.pEquals(pValue))")
+                cells.append("\(difference), \(PlainWords.verdict(pValue: pValue))")
             }
             return cells
         }
@@ -189,8 +190,9 @@ extension EffortOutcome {
         }
         let rivals = rivals.map { rival in
             let difference = Estimate(rival.difference.estimate, low: rival.difference.low, high: rival.difference.high)
-            return cells(rival.name, rival.accuracy, rival.tokens)
-                + ["\(Figures.signed(difference.value)) points \(Figures.interval(difference)), \(Figures.pEquals(rival.pValue))"]
+            let verdict = PlainWords.verdict(pValue: rival.pValue)
+            return cells(PlainWords.sentence(rival.name), rival.accuracy, rival.tokens)
+                + ["\(Figures.signed(difference.value)) points \(Figures.interval(difference)), \(verdict)"]
         }
         let name = named?.slug ?? solver
         let columns = [
@@ -201,7 +203,7 @@ extension EffortOutcome {
         // Half of fewer answers calibrate nothing.
         let note = calibration.flatMap { $0.answers < 20 ? nil : $0 }.map { errors in
             "\n\nIts confidence is off by \(Figures.fixed(errors.raw * 100, 1)) points on average, and by "
-                + "\(Figures.fixed(errors.calibrated * 100, 1)) once it is calibrated on other answers (n = \(errors.answers))."
+                + "\(Figures.fixed(errors.calibrated * 100, 1)) once it is calibrated on other answers (\(errors.answers) in all)."
         }
         let prepared = named.flatMap { $0.preparationTokens > 0 ? $0.preparationTokens : nil }.map {
             "\n\nIts preparation took \(Figures.count(Double($0))) tokens more, once."

@@ -6,12 +6,12 @@ import RunStore
 
 struct RollbackCommand: ParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "rollback", abstract: "Make an earlier incumbent of a run its incumbent again.",
+        commandName: "rollback", abstract: "Take a run back to the model of an earlier generation.",
         discussion: """
             Weights and optimiser come back bit for bit; all generations stay in the record, with the rollback. An unfinished run \
             continues from there with --resume, with fresh random draws. A finished run stays finished: its sealed result is that of the \
             weights that earned it, and the earlier ones can be exported. A rollback can be undone by one to the later generation. A run \
-            keeps the weights of its base, of its incumbent and of the newest of its other promoted states, as many as its setting \
+            keeps the weights of its base, of its current model and of the newest of its other promoted states, as many as its setting \
             store.keepWeights says (\(StoreSettings().keepWeights) unless set otherwise); it cannot be rolled back to any other.
             """)
 
@@ -20,7 +20,7 @@ struct RollbackCommand: ParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Go back to the end of this generation, 0 being the base. (default: the one before the incumbent was made)",
+            "Go back to the end of this generation, 0 being the base. (default: the one before the current model was made)",
             valueName: "generation"),
         transform: WholeNumber.reader(0...CountLimits.generations))
     var to: Int?
@@ -79,7 +79,7 @@ private struct RolledBack: Encodable {
             : incumbent == 0
                 ? "undo it with: autodidact rollback \(runID)\(places.store) --to \(generations)"
                 : "export it with: autodidact export \(runID) --model DIR\(places.store)\(places.models)"
-        return "run \(runID)\(gated ? "" : " (ungated)") is back at the end of generation \(to): its incumbent is \(made), "
+        return "run \(runID)\(gated ? "" : " (ungated)") is back at the end of generation \(to): its current model is \(made), "
             + "\(weightsHash)\(remark)\n\(next)"
     }
 }

@@ -14,6 +14,7 @@ struct RunsCommand: ParsableCommand {
     struct List: ParsableCommand {
         static let configuration = CommandConfiguration(abstract: "List all runs and improvements, the newest first.")
 
+        @Flag(help: "List only the improvements; without this, --json lists only runs.") var improvements = false
         @OptionGroup(title: "Locations") var store: StoreOptions
         @OptionGroup(title: "Output") var output: OutputOptions
 
@@ -22,6 +23,13 @@ struct RunsCommand: ParsableCommand {
             let opened = try store.openIfThere()
             let runs = try opened?.runs() ?? []
             let improvements = try opened?.improvements(notify: console.note) ?? []
+            if self.improvements {
+                let table = runTable([], improvements: improvements, width: console.width, color: console.color)
+                return try console.show(improvements.map(\.entry), text: improvements.isEmpty ? "no improvements yet" : table)
+            }
+            if output.json, improvements.contains(where: \.stages.isEmpty) {
+                console.note("note: improvements without a run are not in this list; add --improvements to list them")
+            }
             try console.show(
                 runs.map { run in RunEntry(run, improvement: improvements.first { $0.hasStage(run.id) }?.id) },
                 text: runs.isEmpty && improvements.isEmpty
@@ -103,7 +111,7 @@ extension RunsCommand {
 extension RunsCommand {
     struct Compare: ParsableCommand {
         static let configuration = CommandConfiguration(
-            abstract: "Compare the incumbents of two runs on the same problems.",
+            abstract: "Compare the current models of two runs on the same problems.",
             discussion: """
                 The test is paired, on the sealed problems if both runs are finished, else on the held-out ones. Runs whose problems \
                 differ, in task, levels or number, are refused.
@@ -162,7 +170,7 @@ extension RunsCommand {
         static let configuration = CommandConfiguration(
             abstract: "Check the stored runs for corruption.",
             discussion: """
-                Checks the database, every record, episode and artifact against its digest, and that each incumbent follows from the \
+                Checks the database, every record, episode and artifact against its digest, and that each kept model follows from the \
                 previous one. One line for each finding; exit code 1 if there is any.
                 """)
 
@@ -175,7 +183,10 @@ extension RunsCommand {
             let episodes = counted(result.episodes, "episode"), artifacts = counted(result.artifacts, "artifact")
             let undigested = result.episodes - result.digestedEpisodes
             let note = undigested == 0 ? "" : "; \(undigested) episodes are from before episodes had digests"
-            let lines = result.findings.map { ($0.run.map { "\($0): " } ?? "") + $0.problem.replacingOccurrences(of: "\n", with: " ") }
+            let lines = result.findings.map { finding -> String in
+                let problem = PlainWords.sentence(finding.problem).replacingOccurrences(of: "\n", with: " ")
+                return (finding.run.map { "\($0): " } ?? "") + problem
+            }
             let end =
                 lines.isEmpty
                 ? "\(counted(result.runs.count, "run")), \(episodes), \(artifacts): all intact\(note)"

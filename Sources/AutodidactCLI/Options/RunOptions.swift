@@ -137,7 +137,7 @@ struct RunOptions: ParsableArguments {
     @Option(
         name: .customLong("from"),
         help: ArgumentHelp(
-            "Start from the incumbent of this run, with its model, adapter, conversation and instruction: its id, a prefix of it, "
+            "Start from the result of this run, with its model, adapter, conversation and instruction: its id, a prefix of it, "
                 + "or 'last'.",
             valueName: "run"))
     var parentRun: String?

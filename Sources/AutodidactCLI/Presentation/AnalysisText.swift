@@ -15,7 +15,7 @@ extension AnalysisReport {
             return "– \(quantities.joined(separator: ", ")) (\(subjects.joined(separator: ", "))): \(reason)"
         }
         let legend =
-            "Intervals are 95 %, over problems" + (figures.contains { $0.pValue != nil } ? "; p is adjusted in each column (Holm)." : ".")
+            "Intervals are 95 %, over problems" + (figures.contains { $0.pValue != nil } ? "; --json has the tests." : ".")
         let remarks = ([legend] + gaps + notes.map { "note: " + $0 }).joined(separator: "\n")
         let title = "\(analysis) of \(shortName(model)) on \(task): \(sizes)"
         return ([title] + tables + episodeTexts(color: color) + [remarks, conclusion]).joined(separator: "\n\n")
@@ -50,7 +50,7 @@ extension [AnalysisFigure] {
         let rows = map(\.subject).uniqued().map { subject in
             let own = filter { $0.subject == subject }, n = own.map(\.n).max() ?? 0
             let cells = quantities.map { quantity in
-                own.first { $0.quantity == quantity }.map { $0.text + ($0.n < n && $0.estimate != nil ? ", n = \($0.n)" : "") } ?? ""
+                own.first { $0.quantity == quantity }.map { $0.text + ($0.n < n && $0.estimate != nil ? ", on \($0.n)" : "") } ?? ""
             }
             return [subject, "\(n)"] + cells
         }
@@ -69,6 +69,6 @@ extension AnalysisFigure {
             case .number: "\(Figures.fixed(estimate.value, 2)) [\(Figures.fixed(estimate.low, 2)), \(Figures.fixed(estimate.high, 2))]"
             case .count: Figures.count(estimate.value)
             }
-        return value + (pValue.map { ", " + Figures.pEquals($0) } ?? "")
+        return value + (pValue.map { ", " + PlainWords.verdict(pValue: $0) } ?? "")
     }
 }

@@ -54,7 +54,7 @@ extension TaskExamination {
     private var heldOutNote: String? {
         guard refusal == nil, let smallestGain, smallestGain >= 0.125 else { return nil }
         let points = Int((smallestGain * 20).rounded()) * 5
-        return "the gate decides on \(counted(splits[Split.heldOut.rawValue] ?? 0, "held-out problem")), which mostly show only gains of "
+        return "updates are judged on \(counted(splits[Split.heldOut.rawValue] ?? 0, "held-out problem")), which mostly show only gains of "
             + "\(points) points or more; with 700 rows it is 10 points"
     }
 
@@ -134,7 +134,7 @@ extension TaskExamination {
             ])
             for measure in accuracy.jobMeasures ?? [] { rows.append([measure.name, "\(measure.text) for greedy responses"]) }
         }
-        rows.append(["improve", job])
+        rows.append(["improve", PlainWords.sentence(job)])
         rows.append(["faults", faultCount])
         let causes = FaultCause.all(of: faults.map { ($0.line, $0.message) })
         let lines = causes.prefix(shownFaults).map { $0.text(file: file, unit: unit) }

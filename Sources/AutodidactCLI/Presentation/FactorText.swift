@@ -9,12 +9,12 @@ extension FactorOutcome {
         func tests(_ title: String, against baseline: String, _ test: (Effect) -> Test) -> String {
             let columns =
                 [TextColumn("factor"), TextColumn("level")] + ["n", baseline, title, "points"].map { TextColumn($0, isRightAligned: true) }
-                + [TextColumn(""), TextColumn("Holm's p", isRightAligned: true), TextColumn("")]
+                + [TextColumn(""), TextColumn("")]
             let rows = effects.map { effect in
                 let test = test(effect)
                 return [
                     effect.factor.shown, effect.level.shown, "\(effect.n)", Figures.percent(test.baseline), Figures.percent(test.value),
-                    Figures.signed(test.difference.value), Figures.interval(test.difference), Figures.pValue(test.adjustedP),
+                    Figures.signed(test.difference.value), Figures.interval(test.difference),
                     test.isSignificant ? "effect" : "",
                 ]
             }

@@ -46,7 +46,7 @@ struct FinishedRun: Error, CustomStringConvertible {
             (lineage.rollbacks.last.map {
                 "\(run), and was rolled back to its base; undo that with "
                     + "'autodidact rollback \(manifest.runID)\(places.store) --to \($0.after)', or start a new run: '\(base)'"
-            } ?? "\(run), and its incumbent is its base; start a new run with other settings than these: '\(base)'") + gap
+            } ?? "\(run), and kept no update; start a new run with other settings than these: '\(base)'") + gap
     }
 }
 

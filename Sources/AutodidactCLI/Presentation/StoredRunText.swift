@@ -87,10 +87,10 @@ struct RunEntry: Encodable {
 /// The list of runs; each improvement stands above its newest stage, or at the top if it has none.
 func runTable(_ runs: [RunOverview], improvements: [StoredImprovement] = [], width: Int?, color: TerminalColor) -> String {
     let columns = [
-        TextColumn("run"), TextColumn("state"), TextColumn("generations", isRightAligned: true), TextColumn("mean@k", isRightAligned: true),
-        TextColumn("time", isRightAligned: true), TextColumn("model"),
+        TextColumn("run"), TextColumn("state"), TextColumn("generations", isRightAligned: true),
+        TextColumn("result", isRightAligned: true), TextColumn("time", isRightAligned: true), TextColumn("model"),
     ]
-    var withoutStages = improvements.filter(\.stages.isEmpty)
+    var withoutStages = improvements.filter { runs.isEmpty || $0.stages.isEmpty }
     var rows: [[String]] = []
     for run in runs {
         while let next = withoutStages.first, next.createdAt >= run.manifest.createdAt { rows.append(withoutStages.removeFirst().row) }
@@ -112,8 +112,8 @@ func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: Com
             ["run", entry.runID], ["state", entry.standing],
             ["what", "\(entry.recipe) on \(entry.task), \(entry.model), seed \(entry.seed)"], ["model", entry.modelSource?.inWords ?? ""],
             ["parent run", entry.parentRun ?? ""], ["peers", entry.peers?.joined(separator: ", ") ?? ""],
-            ["held-out", "mean@k \(entry.course)"], ["time", entry.time],
-            ["caveats", run.caveats.joined(separator: ". ")],
+            ["held-out", "accuracy \(entry.course)"], ["time", entry.time],
+            ["caveats", PlainWords.sentence(run.caveats.joined(separator: ". "))],
             [
                 "resume",
                 "autodidact run --resume \(entry.runID)\(places.store)\(places.models)"
@@ -122,8 +122,11 @@ func unfinishedText(_ run: RunOverview, records: [GenerationRecord], places: Com
         ].filter { $0[1] != "" }, width: width, color: color)
     let decisions = table(
         columns: [TextColumn("generation", isRightAligned: true), TextColumn("decision"), TextColumn("why")],
-        rows: records.map { ["\($0.number)", $0.decision.outcome.rawValue, $0.decision.explanation] }, width: width, color: color)
-    let alarms = records.flatMap { record in record.alarms.map { "alarm in generation \(record.number): \($0.sentence)" } }
+        rows: records.map { ["\($0.number)", $0.decision.outcome.rawValue, PlainWords.sentence($0.decision.reason)] },
+        width: width, color: color)
+    let alarms = records.flatMap { record in
+        record.alarms.map { "alarm in generation \(record.number): \(PlainWords.sentence($0.sentence))" }
+    }
     return ([facts] + (records.isEmpty ? [] : [decisions]) + (alarms.isEmpty ? [] : [alarms.joined(separator: "\n")]))
         .joined(separator: "\n\n")
 }
@@ -133,19 +136,19 @@ func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: Termin
     guard !lineage.steps.isEmpty || !lineage.rollbacks.isEmpty else { return nil }
     let steps = table(
         columns: [
-            TextColumn("incumbent", isRightAligned: true), TextColumn("from", isRightAligned: true), TextColumn("weights"),
+            TextColumn("generation", isRightAligned: true), TextColumn("from", isRightAligned: true), TextColumn("weights"),
             TextColumn("learned from"), TextColumn("difference"), TextColumn(""),
         ],
         rows: lineage.steps.map { step in
             let sources = step.data.map { "\($0.episodes) episodes \($0.sha256.map { String($0.prefix(12)) } ?? "(no digest)")" }
             let difference = step.comparison.meanAtK
             let standing = [
-                step.generation == lineage.incumbent ? "incumbent" : step.isAncestor ? "" : "rolled back",
+                step.generation == lineage.incumbent ? "current" : step.isAncestor ? "" : "rolled back",
                 step.isKept ? "" : "weights not kept",
             ]
             return [
                 "\(step.generation)", "\(step.parent)", String(step.weightsHash.prefix(12)), sources.joined(separator: ", "),
-                "\(Figures.signed(difference.value)) points \(Figures.interval(difference)), n = \(step.comparison.n)",
+                "\(Figures.signed(difference.value)) points \(Figures.interval(difference)) on \(counted(step.comparison.n, "problem"))",
                 standing.filter { !$0.isEmpty }.joined(separator: ", "),
             ]
         }, width: width, color: color)
@@ -155,7 +158,7 @@ func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: Termin
             + (rollback.reason.isEmpty ? "" : ": \(rollback.reason)")
     }
     let sealed =
-        lineage.isSealed == false ? ["the \(split.rawValue) result is not that of the present incumbent, which was rolled back to"] : []
+        lineage.isSealed == false ? ["the \(split.rawValue) result is not that of the current model, which was rolled back to"] : []
     let origin =
         "verifier \(lineage.verifier ?? "unknown"), settings \(lineage.settingsHash.prefix(12)), base \(lineage.baseHash.prefix(12))"
     return ([steps, origin] + rollbacks + sealed).joined(separator: "\n")

@@ -232,7 +232,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     /// Weights and optimiser state, both as safetensors in fp32; with an adapter, its weights alone.
     public func snapshot() -> PolicySnapshot {
-        let work = LongWork("taking a snapshot", of: 0)
+        let work = LongWork("saving the model's state", of: 0)
         defer { work.end() }
         // The copies would otherwise add to the gigabytes that a large model's steps have left in their pools.
         if model.transformer.parameters.count >= WeightUse.uncached { trainer.pools.drain() }

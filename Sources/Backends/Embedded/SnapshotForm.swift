@@ -79,7 +79,7 @@ public struct SnapshotForm: Sendable {
     /// The hash of the hashes of all arrays: one array at a time is copied, however large the model is.
     public static func hash(of transformer: Transformer) -> String {
         let parameters = transformer.parameters
-        let work = LongWork("hashing weights", of: parameters.specifications.count)
+        let work = LongWork("checking weights", of: parameters.specifications.count)
         defer { work.end() }
         let hashes = parameters.specifications.map { specification in
             defer { work.advance() }

@@ -245,8 +245,8 @@ package struct RunSetup: Sendable {
     /// A note that the run began under another version of its verifier; nil if it did not.
     package var verifierNote: String? {
         guard let recorded = manifest.versions["verifier"], recorded != composed.family.verifier.version else { return nil }
-        return "note: begun with verifier \(recorded) (now \(composed.family.verifier.version)); the gate compares with base and "
-            + "incumbent as the new version judges them, and the record says so"
+        return "note: begun with verifier \(recorded) (now \(composed.family.verifier.version)); updates are compared with the "
+            + "base and the current model as the new version judges them, and the record says so"
     }
 
     /// Whether anything of the run has been committed.

@@ -1,6 +1,7 @@
 // A job in words, for people.
 
 import Autodidact
+import Reports
 package import TaskLibrary
 import Texts
 
@@ -9,6 +10,9 @@ extension Job {
     package var hasWorkedSolutions: Bool {
         [.numbers, .math, .choices].contains(header.kind) && rows.contains { ($0.response?.count ?? 0) > ($0.reference?.count ?? 0) + 12 }
     }
+
+    /// The summary for a terminal.
+    package var plainSummary: String { PlainWords.sentence(summary()) }
 
     /// The job as it was recognised, without any of its rows; the sizes of the measured splits are stated if a gate reads one.
     package func summary(hasGate: Bool = true) -> String {
@@ -53,7 +57,7 @@ extension Job {
 extension PreparedJob {
     /// The first lines for the user: the job with its columns, and one training row as the model gets it.
     package var introduction: [String] {
-        var lines = [job.summary()]
+        var lines = [job.plainSummary]
         let rows = job.rows.lazy.filter { $0.split == .train && $0.file == nil }
         guard job.header.harness == nil, let row = rows.first(where: { $0.response != nil }) ?? rows.first else { return lines }
         lines.append("One row as the model will see it:")

@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import Reports
 import RunStore
 import Systems
 import Texts
@@ -206,7 +207,8 @@ actor Learner {
             try journal.store.end(round.number, outcome: "refused", reason: reason, at: now, serving: nil)
         }
         try LessonFiles(folder: runs.folder).removeAll()
-        environment.notify("\(isBetter ? "now serving" : "rejected") the \(rounds.subject) of run \(run.id): \(reason)")
+        let outcome = isBetter ? "now serving" : "rejected"
+        environment.notify("\(outcome) the \(rounds.subject) of run \(run.id): \(PlainWords.sentence(reason))")
     }
 
     private func end(_ round: LearningRound, failure: String) throws {

@@ -47,7 +47,8 @@ struct RemoteState: Sendable, Hashable {
             weights = try JSONDecoder().decode(Weights.self, from: Data(snapshot.weights))
             place = try JSONDecoder().decode(Checkpoint.self, from: Data(snapshot.optimizer))
         } catch {
-            throw .unusable(reason: "the snapshot does not belong to a model at \(url); resume the run with the model that it began with")
+            throw .unusable(
+                reason: "the saved state does not belong to a model at \(url); resume the run with the model that it began with")
         }
     }
 }

@@ -218,7 +218,7 @@ extension TinkerPolicy {
         let state = try RemoteState(snapshot, url: url)
         guard state.weights == weights(state.weights.lineage) else {
             throw TinkerError.unusable(
-                reason: "the snapshot is of '\(state.weights.baseModel)' with rank \(state.weights.rank), not of "
+                reason: "the saved state is of '\(state.weights.baseModel)' with rank \(state.weights.rank), not of "
                     + "'\(session.address.baseModel)' with rank \(options.rank)")
         }
         if doubt == nil, isCurrent(state) {
@@ -243,7 +243,7 @@ extension TinkerPolicy {
                 remedy: "use a schedule that keeps the optimiser with the weights, or resets it")
         }
         guard let known = saved.first(where: { $0.weights == state.weights && $0.isWhole }) else {
-            throw TinkerError.unusable(reason: "the checkpoint of the snapshot's weights is unknown; restore their full state first")
+            throw TinkerError.unusable(reason: "the checkpoint of the saved weights is unknown; restore their full state first")
         }
         switch try await measuredResetMethod() {
         case .loading:
@@ -307,7 +307,7 @@ extension TinkerPolicy {
     private func settle(weights: RemoteState.Weights, memory: Lineage, fingerprint: [Float]) async throws {
         let now = try await fingerprintNow()
         guard now.count == fingerprint.count else {
-            throw TinkerError.unusable(reason: "the snapshot has a different fingerprint; it was made with different model files")
+            throw TinkerError.unusable(reason: "the saved state has a different fingerprint; it was made with different model files")
         }
         let difference = MismatchReading(sampler: fingerprint, trainer: now)
         guard difference.meanAbsolute <= Self.fingerprintTolerance else {

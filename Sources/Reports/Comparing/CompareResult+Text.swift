@@ -64,8 +64,7 @@ extension CompareResult {
                 + [Figures.seconds(standing.seconds)]
         }
         let tests = pairs.map { pair in
-            ["\(pair.first) − \(pair.second)"] + points(pair.difference)
-                + [Figures.pValue(pair.pValue), Figures.pValue(pair.adjustedPValue), pair.isSignificant ? "better" : ""]
+            ["\(pair.first) − \(pair.second)"] + points(pair.difference) + [PlainWords.verdict(isSignificant: pair.isSignificant)]
         }
         let settings = standings.filter { !$0.settings.isEmpty }.map { standing in
             [standing.name, standing.settings.map { $0.replacing(/^(recipe|solver)\./, with: "") }.joined(separator: " ")]
@@ -79,7 +78,7 @@ extension CompareResult {
                 columns: columns("", scoreName, "interval", "gain", "interval", "tokens", "per answer", "time", figures: [1, 3, 5, 6, 7]),
                 rows: ranking,
                 color: color),
-            table(columns: columns("pair", "lead", "interval", "p", "Holm's p", "", figures: [1, 3, 4]), rows: tests, color: color),
+            table(columns: columns("pair", "lead", "interval", "", figures: [1]), rows: tests, color: color),
             ([Self.legend] + caveats.map(visibleLine))
                 .joined(separator: "\n"),
             settings.isEmpty ? "" : table(columns: columns("", "settings"), rows: settings, color: color),
@@ -95,8 +94,8 @@ extension CompareResult {
     var basis: String { "\(shortName(model)) on \(shortName(task)): \(n) test rows, \(Figures.count(tokens)) tokens for each contestant" }
 
     private static let legend = """
-        Gain (over the base model) and lead are in points, and intervals are 95 %. A pair is marked 'better' if Holm's p, which allows \
-        for the number of pairs, is below 0.05.
+        Gain (over the base model) and lead are in points, and intervals are 95 %. 'Beyond the noise' allows for the number of \
+        pairs; --json has the tests.
         """
     private static let advice = "no contestant is ahead of the base model; give it more --time, or compare others"
 

@@ -18,7 +18,9 @@ struct AttemptTable {
     let facts: [(String, String)]
 
     /// The table of a report; `subject` names the model, if several are shown.
-    init(_ report: AttemptReport, of subject: String? = nil) {
+    ///
+    /// - Parameter showsPValues: False to give the outcome of each test in words.
+    init(_ report: AttemptReport, of subject: String? = nil, showsPValues: Bool = false) {
         let courses = [("sampled", report.sampled)] + (report.greedy.map { [("greedy", $0)] } ?? [])
         title = (subject.map { $0 + ", " } ?? "") + "feedback \(report.feedback)"
         rows = courses.flatMap { name, course in
@@ -34,7 +36,8 @@ struct AttemptTable {
             course.newSamples.map { control in
                 let lead = "\(Figures.signed(control.difference.value)) points \(Figures.interval(control.difference))"
                 let tokens = "\(Figures.count(control.attemptTokens)) tokens against \(Figures.count(control.tokens))"
-                return (name, "attempts against new samples (\(control.rule)): \(lead), \(Figures.pEquals(control.pValue)); \(tokens)")
+                let test = showsPValues ? Figures.pEquals(control.pValue) : PlainWords.verdict(pValue: control.pValue)
+                return (name, "attempts against new samples (\(control.rule)): \(lead), \(test); \(tokens)")
             }
         }
         let oracles = report.oracles.map { ("oracle", String($0.trimmingPrefix("Oracle: "))) }

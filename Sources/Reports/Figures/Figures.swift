@@ -195,7 +195,7 @@ enum Conclusion: Sendable, Hashable {
         case .better: split == .sealed ? "Better on problems it had never seen" : "Better on held-out problems"
         case .worse: split == .sealed ? "Worse on problems it had never seen" : "Worse on held-out problems"
         case .notShown: "No improvement shown"
-        case .unchanged: "Unchanged: no candidate passed the gate"
+        case .unchanged: "Unchanged: no update was kept"
         case .nothingSolved: "Unchanged: no response to the \(split.rawValue) problems was judged right" + Self.inTraining(records)
         }
     }

@@ -6,7 +6,8 @@ extension HTMLReport {
         guard let (before, after) = dossier.sides, let old = before.attempts, let new = after.attempts else { return .empty }
         let tables =
             before.weightsHash == after.weightsHash
-            ? [AttemptTable(new)] : [AttemptTable(old, of: "before"), AttemptTable(new, of: "after")]
+            ? [AttemptTable(new, showsPValues: true)]
+            : [AttemptTable(old, of: "before", showsPValues: true), AttemptTable(new, of: "after", showsPValues: true)]
         let note =
             "On \(after.split.rawValue) problems. An episode that ends early keeps its last attempt. New samples keep the same first "
             + "attempts, and get the tokens of all feedback and later attempts."

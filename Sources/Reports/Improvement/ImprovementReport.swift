@@ -44,7 +44,8 @@ extension ImprovementResult {
     var timeSpent: String {
         "\(Figures.seconds(seconds.total)) of \(Figures.seconds(seconds.limit)), "
             + "\(Figures.seconds(seconds.evaluate)) of it evaluating"
-            + (play.map { " and \(Figures.seconds($0.seconds)) in the programs of \($0.harness.option)" } ?? "") + "; \(ending)"
+            + (play.map { " and \(Figures.seconds($0.seconds)) in the programs of \($0.harness.option)" } ?? "")
+            + "; \(PlainWords.sentence(ending))"
     }
 
     /// The result for a terminal; `places` holds the options that the next commands must repeat.
@@ -82,7 +83,7 @@ extension ImprovementResult {
         ]
         var facts: [[String]] = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
         if let encoderCommand, baselines.contains(where: beatsImprovedModel) { facts.append(["or", visible(encoderCommand) + options]) }
-        let heads = ["", primary(after).name, "", "n", "lead of the improved model"]
+        let heads = ["", primary(after).name, "", "rows", "lead of the improved model"]
         var blocks = [headline, table(columns: columns(heads, figures: 1..<4), rows: scoreRows, color: color)]
         if case let names = others(of: after).map(\.name), !names.isEmpty {
             let rows: [[String]] = scores.map { [$0.name] + others(of: $0).map(\.fullText) }
@@ -91,11 +92,12 @@ extension ImprovementResult {
         blocks.append(([basis] + verdicts).joined(separator: "\n"))
         if let trials {
             let rows: [[String]] = trials.map { [$0.name, Figures.seconds($0.seconds), $0.text, "\($0.n)"] }
-            blocks.append(table(columns: columns(["trial", "time", "held-out rows", "n"], figures: 1..<4), rows: rows, color: color))
+            blocks.append(table(columns: columns(["trial", "time", "held-out result", "rows"], figures: 1..<4), rows: rows, color: color))
         }
         if !stages.isEmpty {
-            let measured = primaryMeasure == nil ? "held-out accuracy" : "held-out rows"
-            blocks.append(table(columns: columns(["stage", "time", measured, "n", "gate"], figures: 1..<4), rows: stageRows, color: color))
+            let measured = primaryMeasure == nil ? "held-out accuracy" : "held-out result"
+            let titles = ["stage", "time", measured, "rows", "decision"]
+            blocks.append(table(columns: columns(titles, figures: 1..<4), rows: stageRows, color: color))
             let lines = stages.map { "  " + visible($0.command) }.joined(separator: "\n")
             blocks.append("These commands repeat the stages bit for bit\(condition):\n" + lines)
         }

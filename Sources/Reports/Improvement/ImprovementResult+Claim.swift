@@ -37,7 +37,7 @@ extension ImprovementResult {
     public var headline: String {
         guard isChanged else {
             return keepsEarlier == true
-                ? "Unchanged: the earlier result is ahead on the held-out rows" : "Unchanged: no stage passed the gate"
+                ? "Unchanged: the earlier result is ahead on the held-out rows" : "Unchanged: no stage was kept"
         }
         let measured = primary(before)
         let measure = primaryMeasure == nil ? "" : " in \(measured.name)"

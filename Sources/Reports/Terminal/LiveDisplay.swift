@@ -14,7 +14,6 @@ public struct LiveDisplay: Sendable {
     private(set) var generationStarted: Duration
     private(set) var phase: PhaseProgress?
     private(set) var baseline: Estimate?
-    private(set) var samplesPerProblem = 0
     private(set) var committed: [CommittedGeneration] = []
     private(set) var isFinished = false
     /// The current work and its progress, if it takes long.
@@ -101,7 +100,6 @@ public struct LiveDisplay: Sendable {
 
     private mutating func note(base result: EvaluationResult) {
         baseline = result.meanAtK()
-        samplesPerProblem = result.samplesPerProblem
         phase = nil
     }
 
@@ -165,7 +163,7 @@ extension LiveDisplay {
     private func accuracyLine(_ width: Int) -> StyledText {
         guard let baseline, let incumbent else { return StyledText() }
         let course = [baseline.value] + committed.map(\.candidate.value)
-        let figure = "mean@\(samplesPerProblem) \(Figures.percent(incumbent.value))"
+        let figure = "accuracy \(Figures.percent(incumbent.value))"
         return [
             StyledText("held-out", .soft), StyledText(sparkline(course, limit: max(8, width / 4)), .accent), StyledText(figure, .strong),
             StyledText(Figures.interval(incumbent), .soft), StyledText("from \(Figures.percent(baseline.value))", .soft),
@@ -176,7 +174,7 @@ extension LiveDisplay {
     private func alarmLine(_ width: Int) -> StyledText {
         guard let last = committed.last, let first = last.alarms.first else { return StyledText() }
         let more = last.alarms.count > 1 ? " (and \(last.alarms.count - 1) more)" : ""
-        return [StyledText("alarm   ", .bad), StyledText("\(first.name)\(more): \(first.finding)")].fitted(to: width)
+        return [StyledText("alarm   ", .bad), StyledText("\(first.name)\(more): \(PlainWords.sentence(first.finding))")].fitted(to: width)
     }
 
     private func workLine(_ width: Int) -> StyledText {
@@ -192,7 +190,7 @@ extension LiveDisplay {
             $0 + ($1.outcome == .promoted ? StyledText("●", .good) : StyledText("◇", .bad))
         }
         let counts = "\(promoted) promoted, \(committed.count - promoted) rolled back"
-        return [StyledText("gate    ", .soft), marks, StyledText(counts)].fitted(to: width)
+        return [StyledText("updates ", .soft), marks, StyledText(counts)].fitted(to: width)
     }
 }
 
@@ -270,7 +268,7 @@ public struct PlainLog: Sendable {
             return "base on \(counted(result.outcomes.count, "held-out problem")): \(accuracy(result))"
         case .resumed(let records, let base, let incumbent):
             return "resumed after \(counted(records.count, "committed generation")); base on held-out problems: \(accuracy(base))"
-                + (incumbent == base ? "" : ", incumbent: \(accuracy(incumbent))")
+                + (incumbent == base ? "" : ", current model: \(accuracy(incumbent))")
         case .generationStarted(let number, let of):
             (generation, hasReportedSampling, sampled) = (number, false, nil)
             return "generation \(number) of \(of)"
@@ -280,13 +278,12 @@ public struct PlainLog: Sendable {
         case .generationCommitted(let record):
             // An alarm that paused the promotion is in the reason already.
             let told = record.alarms.filter { !record.decision.reason.contains($0.finding) }.map { "; alarm '\($0.name)': \($0.sentence)" }
-            return "generation \(record.number) \(record.decision.outcome.rawValue): \(record.decision.explanation)" + told.joined()
+            return "generation \(record.number) \(record.decision.outcome.rawValue): "
+                + PlainWords.sentence(record.decision.reason + told.joined())
         case .finished(let summary):
-            let difference = summary.comparison.meanAtK
             return
                 "finished: \(summary.after.split.rawValue) problems \(accuracy(summary.before)) → \(accuracy(summary.after)), difference "
-                + "\(Figures.signed(difference.value)) points \(Figures.interval(difference)), "
-                + "\(Figures.pEquals(summary.comparison.pValue)), n = \(summary.comparison.n)"
+                + differenceText(summary.comparison)
         }
     }
 
@@ -300,7 +297,7 @@ public struct PlainLog: Sendable {
 
     private func accuracy(_ result: EvaluationResult) -> String {
         let estimate = result.meanAtK()
-        return "mean@\(result.samplesPerProblem) \(Figures.percent(estimate.value)) \(Figures.interval(estimate))"
+        return "accuracy \(Figures.percent(estimate.value)) \(Figures.interval(estimate))"
     }
 }
 

@@ -17,14 +17,14 @@ public func runSummaryText(
     let ungated = manifest.isGated ? [] : [StyledText("Ungated: every candidate was kept, better or not", .bad)]
     let unconfined = manifest.isUnconfined ? [StyledText("Unconfined: programs that the model wrote ran without a sandbox", .bad)] : []
     let voted = manifest.votedSentence.map { [StyledText($0, .bad)] } ?? []
-    let caveats = (summary.caveats ?? []).map { StyledText($0, .bad) }
+    let caveats = (summary.caveats ?? []).map { StyledText(PlainWords.sentence($0), .bad) }
     let title = [
         StyledText("\(manifest.recipe) on \(manifest.task) · \(manifest.model) · seed \(manifest.seed) · run \(manifest.runID)", .soft),
         StyledText(standing?.headline ?? headline, standing == nil ? style : .bad),
     ]
     let withdrawn = standing.map { _ in [StyledText("Their result was: \(headline)", .soft)] } ?? []
     let chosen = summary.selectionWarning(isGated: manifest.isGated).map { [StyledText($0, .soft)] } ?? []
-    let peers = manifest.peerFacts.map { ($0, $1 + ", which the gate does not measure") }
+    let peers = manifest.peerFacts.map { ($0, $1 + ", which this run does not measure") }
     let parent = (manifest.parentRun.map { [("parent run", $0)] } ?? []) + peers
     let heading = title + withdrawn + chosen + ungated + unconfined + voted + caveats + [StyledText()]
     let scores = scoreTable(
@@ -70,13 +70,20 @@ func scoreTable(before: Scores, after: Scores, heads: (String, String, String)) 
     )
 }
 
-/// A paired comparison in two lines, and one more if its two methods disagree.
+/// The difference in accuracy, and whether the comparison shows it.
+func differenceText(_ comparison: PairedComparison) -> String {
+    let points = "\(Figures.signed(comparison.meanAtK.value)) points \(Figures.interval(comparison.meanAtK))"
+    let verdict = PlainWords.verdict(isSignificant: Conclusion(comparison) != .notShown)
+    return "\(points) on \(counted(comparison.n, "problem")), \(verdict)"
+}
+
+/// A paired comparison as labelled lines, with a note if its two methods disagree.
 func comparisonFacts(_ comparison: PairedComparison, hasGreedy: Bool = true) -> [(String, String)] {
-    let difference =
-        "\(Figures.signed(comparison.meanAtK.value)) points \(Figures.interval(comparison.meanAtK)), "
-        + "\(Figures.pEquals(comparison.pValue)), n = \(comparison.n)"
-    let greedy = "\(comparison.won) won, \(comparison.lost) lost, \(Figures.pEquals(comparison.mcNemarP))"
-    return [("difference", difference)] + (comparison.disagreement.map { [("note", $0)] } ?? []) + (hasGreedy ? [("greedy", greedy)] : [])
+    var facts: [(String, String)] = [("difference", differenceText(comparison))]
+    if comparison.disagreement != nil { facts.append(("note", "the result is borderline; more problems could decide it")) }
+    let greedy = "\(comparison.won) became right, \(comparison.lost) became wrong, \(PlainWords.verdict(pValue: comparison.mcNemarP))"
+    if hasGreedy { facts.append(("greedy", greedy)) }
+    return facts + [("brackets", "95 % intervals")]
 }
 
 /// The result of each task, if several are practised in turn.
@@ -85,7 +92,7 @@ private func taskFacts(_ summary: RunSummary) -> [(String, String)] {
         let (before, after) = (summary.before.restricted { $0.task == task }, summary.after.restricted { $0.task == task })
         return (
             task,
-            "mean@\(after.samplesPerProblem) \(Figures.percent(before.meanAtK().value)) → \(Figures.percent(after.meanAtK().value)) on "
+            "accuracy \(Figures.percent(before.meanAtK().value)) → \(Figures.percent(after.meanAtK().value)) on "
                 + counted(after.outcomes.count, "problem")
         )
     }
@@ -95,8 +102,8 @@ private func courseFacts(_ summary: RunSummary, _ records: [GenerationRecord], i
     let promoted = records.count { $0.decision.outcome == .promoted }
     let tokens = (sampled: records.reduce(0) { $0 + $1.tokensSampled }, trained: records.reduce(0) { $0 + $1.tokensTrained })
     let phases = Phase.allCases.map { "\($0.rawValue) \(Figures.seconds(summary.seconds[$0]))" }.joined(separator: " · ")
-    let gate = isGated ? "\(promoted) promoted, \(records.count - promoted) rolled back" : "none: \(promoted) kept"
-    return [("gate", "\(gate) in \(counted(records.count, "generation"))")] + safetyFacts(records, isGated: isGated)
+    let gate = isGated ? "\(promoted) promoted, \(records.count - promoted) rolled back" : "all \(promoted) kept"
+    return [("updates", "\(gate) in \(counted(records.count, "generation"))")] + safetyFacts(records, isGated: isGated)
         + SelfMadeFigures(records).facts + [
             ("tokens", "\(Figures.count(tokens.sampled)) sampled, \(Figures.count(tokens.trained)) trained"),
             ("time", "\(Figures.seconds(summary.wallSeconds)): \(phases)\(unexplained(summary))"),
@@ -244,6 +251,10 @@ private func shortened(_ path: Substring, to count: Int) -> String {
 extension Scores {
     /// The figures of a terminal's table; at temperature 0 the only sample is the greedy response, which is shown once.
     var forTerminal: [(name: String, estimate: Estimate)] {
-        (result.temperature == 0 && hasGreedy ? Array(named.suffix(1)) : named) + measures
+        if result.temperature == 0 && hasGreedy { return [(name: "accuracy", estimate: greedy)] + measures }
+        var rows: [(name: String, estimate: Estimate)] = [("accuracy, sampled", meanAtK)]
+        if k > 1 { rows.append((name: "solved in \(k) tries", estimate: passAtK)) }
+        if hasGreedy { rows.append((name: "accuracy, greedy", estimate: greedy)) }
+        return rows + measures
     }
 }

@@ -65,7 +65,7 @@ extension RunStore {
         try database.write("finish run \(runID)") { db in
             var run = try openRun(runID, in: db)
             guard summary.weightsHash == run.incumbent.weights else {
-                throw StoreError.contradiction(run: runID, reason: "the summary does not belong to the incumbent's weights")
+                throw StoreError.contradiction(run: runID, reason: "the summary does not belong to the current model's weights")
             }
             run.summary = text
             run.spent = try coding.text(of: RunExpense(seconds: summary.seconds, wall: summary.wallSeconds), record: "the expense")
@@ -112,13 +112,13 @@ extension RunStore {
         }
         guard (promoted != nil) == (generation.decision.outcome == .promoted) else {
             throw contradiction(
-                "is '\(generation.decision.outcome.rawValue)' and comes with\(promoted == nil ? "out" : "") a new incumbent")
+                "is '\(generation.decision.outcome.rawValue)' and comes with\(promoted == nil ? "out" : "") a new model")
         }
         if let promoted, promoted.stored.weights != generation.candidateHash {
             throw contradiction("names a different candidate from the one that it promotes")
         }
         guard generation.incumbentHash == promoted?.stored.weights ?? run.incumbent.weights else {
-            throw contradiction("names a different incumbent from the one that it leaves")
+            throw contradiction("names a different model from the one that it leaves")
         }
         guard generation.episodes == episodes.count else {
             throw contradiction("counts \(generation.episodes) episodes and comes with \(episodes.count)")
@@ -215,14 +215,14 @@ extension RunStore {
             let generations = try StoredGeneration.all(of: run, in: db, coding: coding)
             let (ends, present) = ActiveGenerations.lines(generations.map(\.record), rollbacks: try run.decodedRollbacks(coding))
             guard let target = target ?? present.beforeIncumbent else {
-                throw StoreError.nothingToRollBack(run: runID, reason: "its base is still the incumbent")
+                throw StoreError.nothingToRollBack(run: runID, reason: "its base is still its current model")
             }
             guard ends.indices.contains(target) else {
                 throw StoreError.unknownGeneration(run: runID, given: target, last: run.generations)
             }
             guard ends[target].incumbent != present.incumbent else {
                 let made = present.incumbent == 0 ? "its base" : "the one from generation \(present.incumbent)"
-                throw StoreError.nothingToRollBack(run: runID, reason: "after generation \(target) its incumbent was \(made), as it is now")
+                throw StoreError.nothingToRollBack(run: runID, reason: "after generation \(target) its model was \(made), as it is now")
             }
             let state = try state(of: ends[target].incumbent, of: run, generations)
             // Read whole, so that a damaged state is refused before anything changes.

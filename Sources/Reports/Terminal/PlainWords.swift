@@ -1,0 +1,32 @@
+/// The terminal's wording of statistical results, whose tests and technical terms stay in records, JSON and the details of reports.
+package enum PlainWords {
+    /// The outcome of a test of a difference.
+    package static func verdict(isSignificant: Bool) -> String { isSignificant ? "beyond the noise" : "within the noise" }
+
+    /// The outcome of a test at the 5 % level; NaN shows no difference.
+    package static func verdict(pValue: Double) -> String { verdict(isSignificant: pValue < 0.05) }
+
+    /// Rewords a recorded sentence, such as the reason of a decision or the finding of an alarm.
+    ///
+    /// Records hold these sentences as text, and not all of their figures as fields, so they cannot be composed anew.
+    package static func sentence(_ recorded: String) -> String {
+        var text = recorded.replacing(#/ at level [0-9][0-9.e−]*(?: of comparison [0-9]+)?/#, with: "")
+        text = text.replacing(#/, (?:one-sided )?p = [0-9][0-9.e−\-]*/#, with: "")
+        text = text.replacing(#/ for more than (\+[0-9.]+ points)/#) { match in ", and more than \(match.output.1) are required" }
+        text = text.replacing(#/ for a loss of more than ([0-9.]+ points)/#) { match in ", and a loss of \(match.output.1) is allowed" }
+        text = text.replacing(#/greedy ([0-9]+) won, ([0-9]+) lost/#) { match in
+            "greedy answers: \(match.output.1) became right, \(match.output.2) became wrong"
+        }
+        text = text.replacing(#/ by [^ ]+ standard errors/#, with: "")
+        text = text.replacing(#/mean@(?:[0-9]+|k)/#, with: "accuracy")
+        text = text.replacing(#/pass@([0-9]+)/#) { match in "solved in \(match.output.1) tries" }
+        for (term, plain) in terms { text = text.replacing(term, with: plain) }
+        return text
+    }
+
+    private static let terms: [(String, String)] = [
+        ("the incumbent", "the current model"), ("an incumbent", "a current model"), ("previous incumbent", "previous model"),
+        ("base and incumbent", "the base and the current model"), ("held out for the gate", "held out for validation"),
+        ("rows for the gate", "rows for validation"), ("one more gate", "one more validation"), ("reached its gate", "was validated"),
+    ]
+}
