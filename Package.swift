@@ -14,7 +14,7 @@ let checks: [SwiftSetting] =
         .strictMemorySafety(),
     ] + (Context.environment["AUTODIDACT_WARNINGS_AS_ERRORS"] == "1" ? [.treatAllWarnings(as: .error)] : [])
 
-/// For targets in which profiles show that the program spends its time; docs/DEPENDENCIES.md has the measurements.
+/// For targets in which profiles show that the program spends its time; docs/developers/dependencies.md has the measurements.
 ///
 /// Users, packages and tests get the same program, so it is built for `@testable import`. Line tables are enough for backtraces, and
 /// they and the omitted verifier of LLVM shorten the build. Since tools version 6.2, SwiftPM accepts such flags in a dependency.

@@ -1,5 +1,5 @@
 #!/usr/bin/env python3
-"""Writes digits.csv and pendulum.jsonl, the tables behind the figures of docs/FIT.md, into the working directory."""
+"""Writes digits.csv and pendulum.jsonl, the tables behind the figures of docs/background/results.md, into the working directory."""
 
 import json
 import math

@@ -197,7 +197,7 @@ def errors(client):
 
 
 def feedback(program, model):
-    """Feedback on an answer, as docs/LEARNING.md shows it; the next who asks the same is given the correction."""
+    """Feedback on an answer, as docs/guides/learning.md shows it; the next who asks the same is given the correction."""
     with tempfile.TemporaryDirectory() as folder:
         with serving(program, model, "--learn", "--task", "arithmetic", "--store", f"{folder}/store") as server:
             client = openai.OpenAI(base_url=server.url, api_key="none", max_retries=0)

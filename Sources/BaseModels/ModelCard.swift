@@ -49,7 +49,9 @@ public struct ModelCard: Encodable, Sendable {
     /// Returns the main measurements as tables for a terminal.
     package func tables(color: TerminalColor) -> [String] {
         let parts = [(LevelFigures.heads, figures.map(\.cells)), (LineFigures.heads, checking?.rows ?? [])].filter { !$0.1.isEmpty }
-        return parts.map { heads, rows in Reports.table(columns: heads.map { TextColumn($0) }, rows: rows, color: color) }
+        return parts.map { heads, rows in
+            Reports.table(columns: heads.map { TextColumn(PlainWords.sentence($0)) }, rows: rows, color: color)
+        }
     }
 
     /// A description of the demonstrations.

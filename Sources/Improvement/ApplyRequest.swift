@@ -181,7 +181,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             stream.keepsEmptyRows = false
         }
         let resumed = partial.state.rows
-        let work = LongWork("answering", of: survey.rows - resumed, "rows", isCountedBelow: false)
+        let work = LongWork("answering", of: survey.rows - resumed, "rows", isCountedBelow: solver == nil && !addsProbabilities)
         defer { work.end() }
         if resumed > 0 { notify("Resuming after \(resumed) of \(counted(survey.rows, "row")).") }
         var skipped = 0
@@ -198,7 +198,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             }
             let given: [RowAnswer] = answers.compactMap { $0 }
             try partial.append(lines, unanswered: answers.count - given.count, answers: given)
-            work.advance(by: rows.count)
+            work.reach(partial.state.rows - resumed)
         }
         try partial.complete()
         let state = partial.state

@@ -13,11 +13,14 @@ struct RowCosts: Sendable, Hashable {
     private(set) var baseAnswer: Double
     /// The part of `answer` that each further sample costs again.
     private(set) var sample: Double
+    /// The mean length of a row without the shared prefix.
+    let tokens: Double
 
     /// The costs if a forward pass over a row takes `seconds`, and rows have these mean lengths without their shared prefix.
     init(forward seconds: Double, promptTokens: Double, responseTokens: Double, limit: Int, space: ResponseSpace) {
         // A decoded token costs about 1.6 times a token of a forward pass: it needs the head, and its batch is smaller.
         let token = seconds / max(1, promptTokens + responseTokens), decoded = space == .ranking ? 2 * token : 1.6 * token
+        tokens = promptTokens + responseTokens
         training = 2.2 * seconds
         sample = space == .ranking ? 0 : decoded * responseTokens
         answer = token * promptTokens + decoded * responseTokens

@@ -155,6 +155,7 @@ struct StagePlanner: Sendable {
             let teachesItself = [OnlineRFT.card.slug, PseudoLabels.card.slug, GRPO.card.slug].contains(plan.recipe)
             if teachesItself { plan.settings["gate.minimumImprovement"] = "0.0001" }
         }
+        if choosesByValidation && plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
@@ -162,7 +163,18 @@ struct StagePlanner: Sendable {
     /// The settings by which greedy answers on the held-out rows choose a stage; a few rows could not prove its gain.
     private static let choice = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
 
-    /// The settings by which given answers continue a result; docs/COMPARE.md has their measurements.
+    /// The settings that halve an adapter's batches while the time allows fewer than 200 steps, down to two rows or 160 tokens.
+    ///
+    /// Scripts/improving/README.md has the validation losses.
+    private func smallerBatches(seconds: Double) -> [String: String] {
+        guard defaults.settings["adapter.rank"] != nil, !isPlayed else { return [:] }
+        var batch = defaults.batch
+        while batch > 2, Double(batch / 2) * costs.tokens >= 160, seconds < 200 * Double(batch) * costs.training { batch /= 2 }
+        let steps = min(CountLimits.items, fineTuningSteps * defaults.batch / batch)
+        return ["recipe.sequencesPerStep": "\(batch)", "recipe.steps": "\(steps)"]
+    }
+
+    /// The settings by which given answers continue a result; docs/background/results.md has their measurements.
     private func continuation(seconds: Double) -> [String: String] {
         var settings = Self.choice
         if isPlayed { return settings }
@@ -254,7 +266,7 @@ struct StagePlanner: Sendable {
         kind == .queries && !isPlayed && given > 0 && given <= Self.fewQueries && unsolved < 16 && defaults.settings["adapter.rank"] != nil
     }
 
-    /// The most given queries for which more are written, and the sizes of that stage, as measured in docs/WRITING.md.
+    /// The most given queries for which more are written, and the sizes of that stage, as measured in docs/background/results.md.
     private static let fewQueries = 200, writingLessons = 1024, writingSteps = 70, writtenPerStep = 32
 
     /// The seconds of that stage; about half of the drafts are kept, and half as many given answers as drafts are replayed.

@@ -4,7 +4,7 @@ import Synchronization
 
 /// A structured log of a run, with one record for each loop event and its figures as metadata.
 ///
-/// Messages are few and fixed, so that a log can be searched by them; `docs/MONITORING.md` lists them.
+/// Messages are few and fixed, so that a log can be searched by them; `docs/reference/metrics.md` lists them.
 public final class RunLog: Sendable {
     private let logger: Logger
     private let generation = Mutex(0)

@@ -75,6 +75,7 @@ package struct Predictor: Sendable {
             predictions += try await withCheckedThrowingContinuation { continuation in
                 queue.async { continuation.resume(with: Result { try predict(Array(block)) }) }
             }
+            WorkBoard.current?.underWay?.advance(by: block.count)
         }
         return predictions
     }

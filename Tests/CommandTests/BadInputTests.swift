@@ -116,7 +116,7 @@ extension CommandLineTests {
             ("eval --model last", ["'autodidact export last --model DIR'"]),
             ("run --task countdown,choice", ["did you mean 'countdown+choice'?"]),
             ("recipes grpo", ["did you mean 'recipes show grpo'?"]),
-            ("study survey-agent-evolution", ["has no experiment to run", "docs/RECIPES.md"]),
+            ("study survey-agent-evolution", ["has no experiment to run", "docs/guides/methods.md"]),
             ("eval --model seedling --k 0", ["--k", "from 1 up"]),
             ("run --conversation llama2", ["conversation", "llama2", "plain, lines, chatml"]),
             ("run --conversation chatml --set conversation=plain", ["conversation", "no effect"]),

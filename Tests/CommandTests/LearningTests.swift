@@ -4,7 +4,7 @@ import RunStore
 import Testing
 
 extension CommandLineTests {
-    /// What docs/LEARNING.md promises, held against the program itself.
+    /// What docs/guides/learning.md promises, held against the program itself.
     ///
     /// Nothing waits for a time: the tests follow what the server and its run say.
     @Suite("serve --learn")

@@ -219,7 +219,7 @@ extension CommandLineTests {
                 #expect((result["difference"] as? [String: Double])?["estimate"] == 0)
                 #expect(outcome.errors.contains("generation 2 rolled back"))
                 let export = try await Program.run(["export", "last", "--model", "out"] + Self.models, in: place.folder)
-                #expect(export.output.contains("incumbent is its base, so this is the model that it began with"), "\(export)")
+                #expect(export.output.contains("has kept no update, so this is the model that it began with"), "\(export)")
             }
         }
     }

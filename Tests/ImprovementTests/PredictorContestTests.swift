@@ -127,9 +127,10 @@ struct PredictorContestTests {
     func slowBase(overtime: Double, rows: Int) async throws {
         let clock = TickingClock()
         let watch = Stopwatch(clock: clock)
-        let answers = GreedyAnswers(family: LetterTask(), policy: ScriptedPolicy())
+        let job = try await scratch.job("rows.csv", ["text,label"] + (0..<600).map { "\($0),\($0 % 2 == 0 ? "a" : "b")" }).job
+        let answers = GreedyAnswers(family: JobTask(job, verifier: TextVerifier()), policy: ScriptedPolicy(readsAnyText: true))
         let start = FinalTest.Start.last(answers) { for _ in 0..<100 { _ = clock.monotonic() } }
-        let test = FinalTest(improved: answers, weightsHash: "", start: start, budget: .time(watch, deadline: 0.2), overtime: overtime)
+        let test = FinalTest(improved: answers, weightsHash: "", start: start, budget: .time(watch, deadline: 1), overtime: overtime)
         #expect(try await test.run(known: EvaluationCache()).before.count == rows)
     }
 
@@ -162,6 +163,18 @@ struct PredictorContestTests {
         let rows = try #require(result.rowsToDecide)
         #expect(result.isProved == false && (200...220).contains(rows))
         #expect(result.headline.hasPrefix("Gain not proved: ahead") && result.headline.hasSuffix("about \(rows) would decide"))
+    }
+
+    @Test(
+        "long rows in a short time get smaller batches", arguments: [(300.0, 600.0, "2"), (300, 6_000, "8"), (50, 100, "4"), (20, 30, "8")])
+    func batches(tokens: Double, seconds: Double, batch: String) throws {
+        var planner = StagePlanner(
+            kind: .text, given: 2_000, unsolved: 0, unlabelled: 0, heldOut: 100, testRows: 100, isOpenEnded: false,
+            defaults: TrainingDefaults(settings: TrainingDefaults.adapter, rate: 1e-3, batch: 8),
+            costs: RowCosts(forward: 0.0015 * tokens, promptTokens: tokens - 10, responseTokens: 10, limit: 20, space: .open),
+            limit: seconds)
+        planner.choosesByValidation = true
+        #expect(try planner.next(after: [], left: seconds, gateSpent: 0).get().settings["recipe.sequencesPerStep"] == batch)
     }
 
     @Test("self-teaching has to gain, is not planned for text and scores, and keeps its proof in stored improvements")

@@ -1,6 +1,8 @@
 /// The value of a measure that is computed over all responses together, such as chrF or F1; higher is better.
 package struct CorpusScore: Sendable, Hashable, Codable {
+    /// The measure's name.
     package let name: String
+    /// Its value over all problems.
     package let value: Double
     /// [P], each problem's jackknife pseudo-value, for paired tests; their mean is `value`.
     package let pseudoValues: [Double]

@@ -47,7 +47,7 @@ public struct Certainty: Sendable, Hashable {
     /// The area under the ROC curve: `areaUnderROC` of the probabilities.
     public var auroc: Double? { areaUnderROC(probabilities, truths: truths) }
 
-    /// The defined metrics, as named in `docs/RECIPE_METRICS.md`.
+    /// The defined metrics, as named in `docs/reference/metrics.md`.
     public var metrics: [String: Double] {
         ["certainty/ece": calibrationError(), "certainty/brier": brier, "certainty/auroc": auroc].compactMapValues(\.self)
     }

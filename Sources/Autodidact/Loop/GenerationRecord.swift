@@ -16,7 +16,7 @@ public struct GenerationRecord: Sendable, Hashable, Codable {
     public let tokensSampled: Int
     /// Tokens that passed through the trainer.
     public let tokensTrained: Int
-    /// The generation's metrics; their names are stable API (docs/METRICS.md).
+    /// The generation's metrics; their names are stable API (docs/reference/metrics.md).
     public let metrics: [String: Double]
     /// The candidate on the held-out problems.
     public let evaluation: EvaluationResult

@@ -37,7 +37,7 @@ struct GenerationTally: Sendable {
     /// All episodes, in the order in which they were made.
     var episodes: [Episode] { Array(groups.joined()) }
 
-    /// The generation's metrics, as named in `docs/METRICS.md`.
+    /// The generation's metrics, as named in `docs/reference/metrics.md`.
     var metrics: [String: Double] {
         var metrics = means.values
         for (name, value) in monitors { metrics[name] = value }

@@ -98,9 +98,11 @@ extension MetricCard {
     public static let scored = [MetricCard("tokens_scored", "count", "tokens whose logprobs were computed outside training")]
 
     /// The metrics of `SupervisedFineTuning`.
-    public static let supervised = [MetricCard(
-        "nll", "nats a token", "loss on trained tokens; should fall, near 0 they are memorised", healthy: "falls, stays above 0",
-        remedy: "near 0: fewer epochs, the examples are learnt by heart")]
+    public static let supervised = [
+        MetricCard(
+            "nll", "nats a token", "loss on trained tokens; should fall, near 0 they are memorised", healthy: "falls, stays above 0",
+            remedy: "near 0: fewer epochs, the examples are learnt by heart")
+    ]
 
     /// The metrics of policy-gradient objectives and of `NegativeAware`.
     public static let policyGradient = [
@@ -127,9 +129,11 @@ extension MetricCard {
     ]
 
     /// The metrics of objectives with a KL penalty.
-    public static let penalty = [MetricCard(
-        "kl", "nats a token", "KL (k3) to the reference on trained tokens; healthy below 0.1", healthy: "below 0.1",
-        remedy: "raise `recipe.klCoefficient`, lower `recipe.learningRate`")]
+    public static let penalty = [
+        MetricCard(
+            "kl", "nats a token", "KL (k3) to the reference on trained tokens; healthy below 0.1", healthy: "below 0.1",
+            remedy: "raise `recipe.klCoefficient`, lower `recipe.learningRate`")
+    ]
 
     /// The metrics of `Pairwise`; `KahnemanTversky` records all but the first two and the last, for good and bad responses.
     public static let pairs = [

@@ -98,7 +98,7 @@ public struct TransitionMeter: Sendable, Hashable {
     /// The mean edit distance between the attempts' characters as a share of the longer one; nil if there are no pairs.
     public var meanDistance: Double? { pairs == 0 ? nil : distances / Double(pairs) }
 
-    /// The defined metrics, as named in `docs/METRICS.md`.
+    /// The defined metrics, as named in `docs/reference/metrics.md`.
     public var metrics: [String: Double] {
         [
             "attempts/acc_t1": firstAccuracy, "attempts/acc_t2": secondAccuracy, "attempts/delta": gain,

@@ -1,6 +1,6 @@
 import Texts
 
-// A notebook as Markdown that people can edit; docs/NOTES.md describes the format.
+// A notebook as Markdown that people can edit; docs/guides/prompts.md describes the format.
 
 /// An error in the text of a notebook.
 public struct NotebookError: Error, Hashable, Sendable, CustomStringConvertible {

@@ -39,7 +39,7 @@ public protocol TrainablePolicy: Policy {
     /// Restores a snapshot of this policy or of one with the same shape, and clears accumulated gradients.
     func restore(_ snapshot: PolicySnapshot) async throws
 
-    /// The backend's own metrics since the last call, keyed by the names in `docs/METRICS.md`.
+    /// The backend's own metrics since the last call, keyed by the names in `docs/reference/metrics.md`.
     ///
     /// The loop records them with each generation; they affect no decision.
     func takeReadings() async -> [String: Double]

@@ -91,7 +91,7 @@ extension Workshop {
         if let picked = reading.pickAccuracy { record("critic/picked", picked) }
     }
 
-    /// Records the cost and shape of searches, each metric as a mean over the trees; see `docs/RECIPE_METRICS.md`.
+    /// Records the cost and shape of searches, each metric as a mean over the trees; see `docs/reference/metrics.md`.
     public func recordSearches<State>(_ trees: [SearchTree<State>]) {
         for tree in trees {
             let inner = tree.nodes.filter { !$0.children.isEmpty }

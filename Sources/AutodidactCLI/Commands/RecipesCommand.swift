@@ -124,18 +124,27 @@ private struct SystemLine: Encodable {
 
 /// A recipe in the list of recipes.
 struct RecipeEntry: Encodable {
+    /// The name on the command line.
     let slug: String
+    /// The system's usual name.
     let name: String
+    /// The family that it belongs to.
     let family: String
+    /// The paper's arXiv id.
     let arxiv: String
+    /// The model's capabilities that it needs, then `verifier`, `right answers`, `environment` or `second policy`.
     let needs: [String]
     /// The properties that a task must have for its default settings.
     let taskNeeds: [TaskNeed]
+    /// The source of its reward.
     let feedback: FeedbackSource
+    /// The kind of task that it practises.
     let interaction: Interaction
+    /// Models that judge, beside or instead of the verifier.
     let judges: [Judge]
     /// The source of its preferences: `own`, or `own or given` if it can learn from a user's; absent if it learns from none.
     let preferences: String?
+    /// A description in one sentence.
     let summary: String
 
     init(_ recipe: any Recipe.Type) {
@@ -199,8 +208,11 @@ extension FeedbackSource {
 
 /// The description of a recipe.
 struct RecipeDescription: Encodable {
+    /// The recipe, as in the list.
     let recipe: RecipeEntry
+    /// The paper's title and authors.
     let paper: String
+    /// Its settings with their defaults.
     let settings: [SettingLine]
     /// Tasks of the catalogue that it can practise.
     let fits: [String]
@@ -208,6 +220,7 @@ struct RecipeDescription: Encodable {
     let notes: [ImplementationNote]
     /// The metrics that its generations may record: its own, then the shared ones.
     let metrics: [MetricCard]
+    /// The way to use it on one's own rows and model.
     let ownUse: OwnUse
     /// The verdict of its study; absent if none is recorded.
     let verdict: StudyVerdict?

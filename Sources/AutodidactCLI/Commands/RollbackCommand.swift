@@ -44,7 +44,9 @@ struct RollbackCommand: ParsableCommand {
 
 /// The result of a rollback.
 private struct RolledBack: Encodable {
+    /// The run's id.
     let runID: String
+    /// The run's state.
     let state: RunState
     /// Generations committed; the next one carries the number after.
     let generations: Int
@@ -52,13 +54,18 @@ private struct RolledBack: Encodable {
     let to: Int
     /// The generation that made the incumbent; 0 is the base.
     let incumbent: Int
+    /// SHA-256 of the incumbent's weights before the rollback.
     let fromHash: String
+    /// SHA-256 of the incumbent's weights.
     let weightsHash: String
+    /// The reason that the user gave.
     let reason: String
+    /// The time of the rollback, in seconds since 1970.
     let at: Double
     /// Whether the sealed result is of the incumbent; nil if the run has none.
     private let isSealed: Bool?
     private let split: Split
+    /// Whether a gate decided which candidates were kept.
     let gated: Bool
 
     private enum CodingKeys: CodingKey { case runID, gated, state, generations, to, incumbent, fromHash, weightsHash, reason, at }

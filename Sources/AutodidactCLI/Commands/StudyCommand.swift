@@ -34,7 +34,8 @@ struct StudyCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The page that is written from the records. (default: \(AtlasFolder.defaultPage), or ATLAS.md in the folder of --output)",
+            "The page that is written from the records. (default: \(AtlasFolder.manualPage) if it exists, "
+                + "else \(AtlasFolder.defaultPage), or ATLAS.md in the folder of --output)",
             valueName: "file")) var page: String?
 
     @Flag(help: "Judge the existing records anew, and write the page and the cards; with names, after their studies.") var atlas = false
@@ -176,10 +177,15 @@ struct StudyCommand: AsyncParsableCommand {
 
 /// A study before it is run.
 private struct StudyEntry: Encodable {
+    /// The name on the command line.
     let slug: String
+    /// The system's usual name.
     let title: String
+    /// The paper's arXiv id.
     let arxiv: String
+    /// The paper's claim.
     let claim: String
+    /// The conditions of each verdict.
     let criterion: String
     /// The metric by which its arms are compared.
     let quantity: String

@@ -9,7 +9,7 @@ import Systems
 struct LearningOptions: ParsableArguments {
     @Flag(
         name: .customLong("learn"),
-        help: "Keep answers and feedback, remember correct answers, and learn from them in the background; see docs/LEARNING.md.")
+        help: "Keep answers and feedback, remember correct answers, and learn from them in the background; see docs/guides/learning.md.")
     var isOn = false
 
     @Option(

@@ -6,10 +6,15 @@ import RunStore
 
 /// A run in the list of runs.
 struct RunEntry: Encodable {
+    /// The run's id.
     let runID: String
+    /// The run's state.
     let state: RunState
+    /// The recipe's slug.
     let recipe: String
+    /// The task's slug.
     let task: String
+    /// The model as it was named.
     let model: String
     /// The hub repository and commit of the model; absent for other models.
     let modelSource: ModelSource?
@@ -19,8 +24,11 @@ struct RunEntry: Encodable {
     let peers: [String]?
     /// `held-out` if the run reads no sealed problems; else absent.
     let split: Split?
+    /// The run's seed.
     let seed: UInt64
+    /// The number of generations.
     let generations: Int
+    /// Candidates that replaced the incumbent.
     let promotions: Int
     /// The target of a manual rollback, if that determines the present incumbent.
     let rolledBackTo: Int?
@@ -32,6 +40,7 @@ struct RunEntry: Encodable {
     let seconds: Double
     /// How much of it was spent since the last commit; nil for a finished run.
     let uncommittedSeconds: Double?
+    /// SHA-256 of the incumbent's weights.
     let weightsHash: String
     /// Whether the run is gated.
     let gated: Bool
@@ -167,7 +176,9 @@ func lineageText(_ lineage: RunHistory, split: Split, width: Int?, color: Termin
 /// A result with its run's lineage and present incumbent, which after a rollback is not the one that the result measured.
 struct WithLineage<Result: Encodable>: Encodable {
     private let result: Result
+    /// The run's promotions and rollbacks.
     private let lineage: RunHistory
+    /// The target of a manual rollback, if that determines the present incumbent.
     private let rolledBackTo: Int?
 
     /// - Parameter rolledBackTo: The target of a manual rollback, if that determines the present incumbent.

@@ -15,7 +15,7 @@ extension EvalRequest {
     /// let outcome = try await EvalRequest(model: "seedling", task: TaskRequest("choice")).run(varying: "factors.json")
     /// for effect in outcome.effects where effect.accuracy.isSignificant { print(effect.level, effect.accuracy.difference.value) }
     /// ```
-    /// - Parameter path: A file of factors, as docs/FACTORS.md describes it.
+    /// - Parameter path: A file of factors, as docs/guides/prompts.md describes it.
     @discardableResult
     public func run(
         varying path: String, environment: RunEnvironment = RunEnvironment(), receive: (FactorOutcome) throws -> Void = { _ in }

@@ -14,9 +14,13 @@ package struct ArchivedEntry: Sendable, Encodable {
     package let runID: String
     /// The improvement, if it was archived with all its stages.
     package let improvement: String?
+    /// Whether a gate decided which candidates were kept.
     package let gated: Bool
+    /// The path of the archive.
     package let archive: String
+    /// The number of archived episodes.
     package let episodes: Int
+    /// The number of archived artifacts.
     package let artifacts: Int
 }
 

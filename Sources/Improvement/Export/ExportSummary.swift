@@ -159,9 +159,9 @@ public struct ExportSummary: Sendable, Encodable {
 
     private var baseNote: String? {
         guard isBase == true else { return nil }
-        if let parentRun { return "note: the run's incumbent is its base, so these are the weights of its parent run \(parentRun)" }
+        if let parentRun { return "note: the run has kept no update, so these are the weights of its parent run \(parentRun)" }
         let weights = model == nil && gguf == nil ? "an adapter that changes nothing" : "the model that it began with"
-        return "note: the run's incumbent is its base, so this is \(weights)"
+        return "note: the run has kept no update, so this is \(weights)"
     }
 
     private var usageLines: [String?] {

@@ -97,7 +97,7 @@ public struct MismatchReading: Sendable, Hashable, Codable, CustomStringConverti
             tokens: total, meanAbsolute: mean(\.meanAbsolute), maximum: max(maximum, other.maximum), k3: mean(\.k3))
     }
 
-    /// By the names of `docs/METRICS.md`; empty if nothing was compared.
+    /// By the names of `docs/reference/metrics.md`; empty if nothing was compared.
     var metrics: [String: Double] {
         tokens == 0 ? [:] : ["mismatch/mean": meanAbsolute, "mismatch/largest": maximum, "mismatch/k3": k3]
     }

@@ -10,7 +10,9 @@ extension HTMLReport {
     static func metrics(_ dossier: RunDossier) -> Markup {
         let numbers = dossier.generations.map(\.number)
         guard let first = numbers.min(), let last = numbers.max() else { return .empty }
-        return section("Training, generation by generation", note: "Each plot has its own scale. Names are those of docs/METRICS.md.") {
+        return section(
+            "Training, generation by generation", note: "Each plot has its own scale. Names are those of docs/reference/metrics.md."
+        ) {
             multiples(series(dossier.generations), generations: first...last, explained: dossier.metrics)
         }
     }

@@ -4,7 +4,7 @@ import Texts
 
 /// A verifier that runs a program of the user's own, which answers each request, a line of JSON, with a line of JSON.
 ///
-/// docs/VERIFIERS.md states the protocol. The program is trusted, as the rest of the user's machine is: it is not sandboxed. It gets
+/// docs/guides/checking.md states the protocol. The program is trusted, as the rest of the user's machine is: it is not sandboxed. It gets
 /// `PATH`, `HOME` and `LANG` and nothing else of Autodidact's environment, and the folder that Autodidact was started in.
 ///
 /// Several processes of it work at a time. Which of them judges a response is left open, so a verdict must not depend on earlier

@@ -4,7 +4,7 @@ import Texts
 
 /// A user's program that proposes repairs of a failed response, as a line of JSON for each line of JSON.
 ///
-/// docs/SOLVING.md states the protocol. The program is trusted, as a verifier is, and has a verifier's limits. It never gets a reference
+/// Atlas/lyra.md states the protocol. The program is trusted, as a verifier is, and has a verifier's limits. It never gets a reference
 /// answer. Its processes start when there is work, and end when this value is released.
 package final class RepairProgram: Sendable {
     /// The subject of messages, such as `the repair program './fix.py'`.

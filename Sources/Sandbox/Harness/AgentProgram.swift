@@ -4,7 +4,7 @@ import Texts
 
 /// A user's agent in any language: one process for each episode, which calls the policy through the OpenAI API.
 ///
-/// docs/AGENTS.md states the protocol. The agent's requests become the calls of an environment, so rollouts batch them like any turns.
+/// docs/guides/agents.md states the protocol. The agent's requests become the calls of an environment, so rollouts batch them.
 package final class AgentProgram: HarnessProgram {
     private struct State {
         var baseURL: String?

@@ -21,9 +21,12 @@ public struct PseudoLabels: Recipe {
         "If the task has no rows without an answer, training problems stand in for them, with their answers hidden.",
     ]
 
-    public static let metrics = [MetricCard(
-        "labels/kept", "0…1", "share of the labelled rows whose label was confident enough to learn", healthy: "near `recipe.keptShare`",
-        remedy: "far below it, the responses to a row disagree: teach more given answers first")]
+    public static let metrics = [
+        MetricCard(
+            "labels/kept", "0…1", "share of the labelled rows whose label was confident enough to learn",
+            healthy: "near `recipe.keptShare`",
+            remedy: "far below it, the responses to a row disagree: teach more given answers first")
+    ]
 
     public struct Settings: AnnealedSettings {
         @Setting(.steps) public var steps = 40

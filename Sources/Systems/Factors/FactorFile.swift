@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// The reader of a file of factors, a JSON object of factors, each an object of levels; docs/FACTORS.md describes it.
+/// The reader of a file of factors, a JSON object of factors, each an object of levels; docs/guides/prompts.md describes it.
 package enum FactorFile {
     /// The most levels of all factors together.
     private static let mostLevels = 100

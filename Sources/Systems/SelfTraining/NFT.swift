@@ -28,7 +28,8 @@ public struct NFT: Recipe {
             remedy: "easier or harder `levels`, more `recipe.samplesPerProblem`"),
         MetricCard(
             "negative/floored", "share of wrong answers' tokens",
-            "implicit ratio at its floor; 0 on fresh samples, near 1 if wrong answers become likelier", healthy: "about ½ after a few updates",
+            "implicit ratio at its floor; 0 on fresh samples, near 1 if wrong answers become likelier",
+            healthy: "about ½ after a few updates",
             remedy: "near 1: the policy makes its wrong answers more likely; lower `recipe.learningRate`"),
     ]
 

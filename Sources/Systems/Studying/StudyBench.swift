@@ -140,7 +140,7 @@ public struct StudyGeneration: Sendable, Hashable {
     public let number: Int
     /// The episodes made for training.
     public let episodes: [Episode]
-    /// The named figures of the generation (docs/METRICS.md).
+    /// The named figures of the generation (docs/reference/metrics.md).
     public let metrics: [String: Double]
 }
 
