@@ -18,7 +18,7 @@ from typing import Any
 import torch
 from sentence_transformers import SentenceTransformer
 from tokenizers import Tokenizer, models, normalizers, pre_tokenizers, processors
-from transformers import BertConfig, BertModel
+from transformers import BertConfig, BertModel, DistilBertConfig, DistilBertModel, PreTrainedModel
 
 FIXTURES = Path(__file__).parent.parent / "ParityTests/Fixtures/encoders"
 
@@ -97,13 +97,20 @@ def write(file: Path, value: object) -> None:
     file.write_text(json.dumps(value) + "\n")
 
 
-def make_encoder(folder: Path, tokenizer: Tokenizer, pooling: str) -> None:
+def network(vocabulary: int, is_distilled: bool) -> PreTrainedModel:
+    if is_distilled:
+        sizes = {"dim": 12, "hidden_dim": 20, "n_layers": 2, "n_heads": 3, "max_position_embeddings": 48}
+        return DistilBertModel(DistilBertConfig(vocab_size=vocabulary, **sizes))
+    sizes = {"hidden_size": 12, "intermediate_size": 20, "num_hidden_layers": 2, "num_attention_heads": 3, "max_position_embeddings": 48}
+    return BertModel(BertConfig(vocab_size=vocabulary, **sizes))
+
+
+def make_encoder(folder: Path, tokenizer: Tokenizer, pooling: str, is_distilled: bool) -> None:
     """A random encoder in the layout of the published ones."""
     torch.manual_seed(1)
-    sizes = {"hidden_size": 12, "intermediate_size": 20, "num_hidden_layers": 2, "num_attention_heads": 3, "max_position_embeddings": 48}
-    model = BertModel(BertConfig(vocab_size=tokenizer.get_vocab_size(), **sizes))
+    model = network(tokenizer.get_vocab_size(), is_distilled)
     for name, parameter in model.named_parameters():
-        parameter.data.normal_(1.0 if "LayerNorm.weight" in name else 0.0, 0.4)
+        parameter.data.normal_(1.0 if name.lower().endswith("norm.weight") else 0.0, 0.4)
     model.save_pretrained(folder, state_dict=model.state_dict() | {"embeddings.position_ids": torch.arange(48)[None]})
     tokenizer.save(str(folder / "tokenizer.json"), pretty=False)
     write(folder / "tokenizer_config.json", {"tokenizer_class": "PreTrainedTokenizerFast", "pad_token": tokenizer.id_to_token(0)})
@@ -140,8 +147,8 @@ def code_points() -> list[str]:
 
 
 def make(root: Path, token_texts: list[str]) -> None:
-    for name, tokenizer, pooling in [("wordpiece", word_piece(), "mean"), ("unigram", unigram(), "cls")]:
-        make_encoder(root / name, tokenizer, pooling)
+    for name, tokenizer, pooling in [("wordpiece", word_piece(), "mean"), ("unigram", unigram(), "cls"), ("distilbert", word_piece(), "mean")]:
+        make_encoder(root / name, tokenizer, pooling, is_distilled=name == "distilbert")
         record(root / name, TEXTS, token_texts)
 
 
