@@ -62,6 +62,21 @@ struct GoldenImprovementTests {
         #expect(answers.map(\.response) == ["ex|why", "why"])
     }
 
+    @Test("a stored encoder gives its answer and confidence, with a head beside its weights or among them")
+    func encoders() async throws {
+        let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-6")
+        let cases: [(folder: String, prompt: String, response: String, confidence: Double)] = [
+            ("sentence-encoder", "u m q y y", "why", 0.9131), ("passage-encoder", "u m y q\n\nwhere is d", "y", 0.9446),
+        ]
+        for expected in cases {
+            let predictor = try Predictor(folder: fixtures.appendingPathComponent(expected.folder), cores: environment.cores)
+            let answer = try await predictor.predictions(for: [expected.prompt])[0]
+            let confidence = try #require(answer.confidence)
+            #expect(answer.response == expected.response)
+            #expect(abs(confidence - expected.confidence) < 2e-4)
+        }
+    }
+
     @Test("a file of notes is read whole")
     func notes() throws {
         let file = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-4/notes.md")
