@@ -327,7 +327,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "Embeddings", "RowFiles",
+                "Embeddings", "Predictors", "RowFiles",
                 "AutodidactCLI", "Autodidact", "Backends", "BaseModels", "Composition", "LanguageModel", "Queries", "Randomness", "Remote",
                 "Reports",
                 "RunStore", "SQLiteAccess", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer",

@@ -34,7 +34,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
         + answerTargets + tableTargets
         + recordTargets + storeTargets + nameTargets + commandTargets + environmentTargets + serverTargets + apiTargets + cardTargets
         + endpointTargets
-        + protobufTargets + encoderTargets + factorTargets
+        + protobufTargets + encoderTargets + factorTargets + predictorTargets
 }
 
 /// A promise that an input has broken.

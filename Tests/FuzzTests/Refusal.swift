@@ -45,7 +45,7 @@ enum Refusal {
             is ConversationError, is AdapterError, is ModelDirectoryError, is StoreError, is DiskError, is EmbeddedPolicyError,
             is ComparisonError, is CommandAnswerError, is EnvironmentReplyError, is BadInput,
             is ListenAddressError, is SecretError, is RequestRefused, is PatternFault, is OpenAIError, is APIError, is HubError,
-            is TableFault, is TinkerError, is EncoderError:
+            is TableFault, is TinkerError, is EncoderError, is JobError:
             true
         default: false
         }

@@ -140,3 +140,24 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         return nil
     }
 }
+
+extension AnswerCodec {
+    /// Decodes a codec, and rejects one whose parts do not fit together, since an exported folder may come from anywhere.
+    package init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        form = try container.decode(Form.self, forKey: .form)
+        layout = try container.decode(PromptLayout.self, forKey: .layout)
+        guard isConsistent else {
+            throw DecodingError.dataCorruptedError(forKey: .form, in: container, debugDescription: "the form of answers is inconsistent")
+        }
+    }
+
+    private var isConsistent: Bool {
+        switch form {
+        case .labels(let labels): labels.isConsistent
+        case .score(let scores): scores.isConsistent
+        case .entities(let entities): entities.isConsistent && layout == .whole
+        case .passage: layout != .whole
+        }
+    }
+}

@@ -49,6 +49,15 @@ struct EntityForm: Sendable, Hashable, Codable {
         guard locatesMost(of: sample) else { return nil }
     }
 
+    /// Whether a decoded form has the parts that its notation needs.
+    var isConsistent: Bool {
+        switch notation {
+        case .tags: scheme?.isConsistent == true
+        case .objects(let keys, let roles): keys.count == roles.count
+        case .tuples, .fields: true
+        }
+    }
+
     /// Whether answers are objects with single values, which are right only as a whole.
     var isRecord: Bool { fields.contains { !$0.isList } }
 

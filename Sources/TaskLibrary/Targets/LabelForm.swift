@@ -63,6 +63,9 @@ struct LabelForm: Sendable, Hashable, Codable {
         self = form
     }
 
+    /// Whether a decoded form has one key, and any level, for each label.
+    var isConsistent: Bool { keys.count == names.count && (levels?.count ?? names.count) == names.count }
+
     /// The labels that an answer names, as indices of `names`, with nil for each unknown one.
     func indices(in answer: String) -> [Int?] {
         if notation == .name {

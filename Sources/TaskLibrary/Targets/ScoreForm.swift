@@ -21,6 +21,9 @@ struct ScoreForm: Sendable, Hashable, Codable {
         range = low...high
     }
 
+    /// Whether a decoded form rounds its scores without overflow.
+    var isConsistent: Bool { (0...12).contains(decimals) && range.lowerBound > -1e200 && range.upperBound < 1e200 }
+
     /// A score within the range, with no more decimals than the given ones.
     func response(for score: Double) -> String {
         let scale = pow(10, Double(decimals))

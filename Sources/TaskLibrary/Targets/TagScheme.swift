@@ -48,6 +48,9 @@ struct TagScheme: Sendable, Hashable, Codable {
         outside = all.first(where: Self.isOutside) ?? all.commonestElement ?? "O"
     }
 
+    /// Whether a decoded scheme has a prefix for each position.
+    var isConsistent: Bool { prefixes.count == Position.allCases.count }
+
     /// The entities that tags of any scheme mark, with offsets in tokens; as in conlleval, `I-` may begin one.
     static func entities(in tags: [String]) -> [EntityAnswer.Entity] {
         var entities: [EntityAnswer.Entity] = []

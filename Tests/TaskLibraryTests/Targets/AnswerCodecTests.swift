@@ -1,3 +1,4 @@
+import Foundation
 import Testing
 
 @testable import TaskLibrary
@@ -93,5 +94,20 @@ struct AnswerCodecTests {
         #expect(Self.job(.objects, [#"[{"text": "text", "type": "a", "id": 4}]"#]).header.codec == nil)
         #expect(Self.job(.shortAnswers, ["text"]).header.codec == nil)
         #expect(Self.job(.text, ["a text"]).header.codec == nil)
+    }
+
+    @Test("a stored codec whose parts do not fit together is refused")
+    func inconsistent() throws {
+        let cases: [(job: Job, written: String, damaged: String)] = [
+            (Self.job(.entities, ["O B-a"]), #""prefixes":["I-","#, #""prefixes":["#),
+            (Self.job(.labels, ["a", "b"]), #""keys":["#, #""keys":["c","#),
+            (Self.job(.scores, ["1", "2"]), #""decimals":0"#, #""decimals":400"#),
+            (Self.job(.shortAnswers, ["Ida"], prompt: "Ida rows.\n\nWho rows?"), "questionLast", "whole"),
+        ]
+        for fault in cases {
+            let codec = try #require(fault.job.header.codec)
+            let text = String(decoding: try JSONEncoder().encode(codec), as: UTF8.self).replacing(fault.written, with: fault.damaged)
+            #expect(throws: DecodingError.self, "\(text)") { try JSONDecoder().decode(AnswerCodec.self, from: Data(text.utf8)) }
+        }
     }
 }
