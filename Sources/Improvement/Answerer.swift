@@ -56,10 +56,15 @@ struct Answerer {
                 let meter = PhaseMeter(clock: host.environment.world.clock)
                 let solved = try await Evaluator(family: task.family, levels: [], settings: EvaluationSettings(), meter: meter)
                     .solve(heldOut, as: opened.plan, by: policy).filter { $0.verdict.reward != nil && $0.solution.confidence != nil }
-                calibration = Calibration(
+                var fitted = Calibration(
                     Certainty(probabilities: solved.compactMap(\.solution.confidence), truths: solved.map(\.verdict.isCorrect)))
+                let samples = solved.map { one -> ExpectedScore.Sample in
+                    (one.solution.confidence ?? 0, one.solution.completion.stopReason == .length, one.verdict.reward ?? 0)
+                }
+                if task.family.isScoredAsText { fitted?.expectedScore = ExpectedScore(samples) }
+                calibration = fitted
             } else {
-                calibration = Calibration(of: try await answers.episodes(on: heldOut))
+                calibration = Calibration(of: try await answers.episodes(on: heldOut), in: task.family)
             }
         } else {
             let card = source.card
@@ -165,8 +170,12 @@ struct Answerer {
     private func answer(_ response: String, of completion: Completion, logprob: Double?, grammar: TextGrammar?) -> RowAnswer? {
         guard completion.missing == nil else { return nil }
         let text = response.withoutOuterSpace
-        var answer = RowAnswer(response: text, confidence: logprob.flatMap { calibration?.confidence(ofLogprob: $0) })
+        var answer = RowAnswer(response: text)
         answer.isTruncated = completion.stopReason == .length
+        if let logprob {
+            let tokens = solving == nil ? completion.tokens.count : 1
+            answer.confidence = calibration?.confidence(ofLogprob: logprob, tokens: tokens, isTruncated: answer.isTruncated)
+        }
         if columns.hasExpression {
             answer.expression = text
             answer.response = answer.isTruncated ? nil : CalculationVerifier().answer(in: text, to: Question(asking: ""))

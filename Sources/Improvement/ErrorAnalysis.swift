@@ -72,9 +72,7 @@ struct ErrorAnalysis {
             // The line of a rehearsed row is one of another file.
             job.row(of: episode.problem).flatMap { $0.file == nil ? .init(line: $0.line, isRight: episode.verdict.isCorrect) : nil }
         }
-        result.calibrationError = measured.calibration.flatMap { calibration in
-            Certainty(probabilities: judged.map { calibration.confidence(ofLogprob: $0.logprob) }, truths: right).calibrationError()
-        }
+        result.calibrationError = measured.calibration.flatMap { $0.error(on: judged) }
         if measured.predictor != nil && hasConfidence {
             result.calibrationError = Certainty(probabilities: judged.map { exp($0.logprob) }, truths: right).calibrationError()
         }

@@ -28,6 +28,8 @@ public struct Calibration: Sendable, Hashable, Codable {
 
     /// The ranges, in ascending order of confidence and probability.
     public let steps: [Step]
+    /// The score to expect of free text, which is hardly ever right as a whole; nil for other answers, and from earlier releases.
+    package var expectedScore: ExpectedScore?
 
     /// The minimum number of answers in a range; smaller ranges would claim certainty after a few right answers.
     private static let fewestAnswers = 10
@@ -81,6 +83,7 @@ extension Calibration {
     public init(from decoder: any Decoder) throws {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         steps = try container.decode([Step].self, forKey: .steps)
+        expectedScore = try container.decodeIfPresent(ExpectedScore.self, forKey: .expectedScore)
         let isRising = zip(steps, steps.dropFirst()).allSatisfy { $0.from < $1.from && $0.chance <= $1.chance }
         guard !steps.isEmpty, isRising, steps.allSatisfy({ $0.answers > 0 && 0...$0.answers ~= $0.right }) else {
             throw DecodingError.dataCorruptedError(

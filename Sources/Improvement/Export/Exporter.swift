@@ -221,7 +221,7 @@ struct Exporter {
                 let family = try await Answerer.task(of: run.manifest, in: store, host: host).family
                 let answers = GreedyAnswers(family: family, policy: policy)
                 let heldOut = try Answerer.heldOut(of: answers, notify: environment.notify)
-                let calibration = Calibration(of: try await answers.episodes(on: heldOut))
+                let calibration = Calibration(of: try await answers.episodes(on: heldOut), in: family)
                 var measured = card
                 measured.keep(calibration, promptEnding: Answerer.ending(of: heldOut), space: family.responseSpace)
                 return measured
