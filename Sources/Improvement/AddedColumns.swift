@@ -15,7 +15,7 @@ struct RowAnswer {
     var isTruncated = false
     /// Whether the model read only a part of the prompt.
     var isInputTruncated = false
-    /// Whether a whole response lacks the form of the given answers.
+    /// Whether the response lacks the form of the given answers.
     var isMalformed = false
 }
 
@@ -26,6 +26,8 @@ struct AddedColumns {
     var hasExpression = false
     /// The labels whose probabilities are written.
     var labels: [String] = []
+    /// Whether the given answers have a form that a response may lack.
+    var marksMalformed = false
 
     /// The names, unless the file has such columns itself.
     var names: [String] { cells(of: nil).map { $0.name } }
@@ -39,6 +41,7 @@ struct AddedColumns {
         for (index, label) in labels.enumerated() {
             cells.append(("probability_" + label, RowOutput.fourDecimals(answer?.probabilities?[index]), true))
         }
+        if marksMalformed { cells.append(("malformed", answer.map { String($0.isMalformed) }, true)) }
         return cells
     }
 }

@@ -81,6 +81,7 @@ struct Answerer {
         // A model that learned preferences writes freely.
         decoding = Decoding(space == .ranking ? .open : space, shape: source.card?.job.shape)
         columns.hasExpression = source.header.kind == .calculations
+        columns.marksMalformed = source.card?.job.shape != nil || source.header.kind == .calculations
         if case .labels(let labels) = space {
             columns.labels = scoresLabels ? labels : []
         } else {
@@ -141,7 +142,6 @@ struct Answerer {
             tokens_N.append(tokens)
         }
         let (options, key) = (SamplingOptions.greedy(maximumTokens: maximumTokens), SeedTree(root: 0))
-        let grammar = shape?.grammar()
         var answers: [RowAnswer?]
         if let (solver, family) = solving {
             var means = solver.plan.means(policy, options: options, key: key) { response, question in
@@ -151,12 +151,12 @@ struct Answerer {
             means.decoding = decoding
             answers = try await solver.plan.solver.solutions(to: questions, with: means).map { solution in
                 let logprob: Double? = solution.confidence.map { log($0) }
-                return answer(solution.response, of: solution.completion, logprob: logprob, grammar: grammar)
+                return answer(solution.response, of: solution.completion, logprob: logprob)
             }
         } else {
             let requests = tokens_N.map { SamplingRequest(prompt: $0, count: 1, key: key) }
             answers = zip(questions, try await decoding.completions(of: requests, asking: [], options: options, by: policy)).map {
-                answer(policy.response(in: $1[0].tokens, to: $0), of: $1[0], logprob: $1[0].logprobs.sum, grammar: grammar)
+                answer(policy.response(in: $1[0].tokens, to: $0), of: $1[0], logprob: $1[0].logprobs.sum)
             }
         }
         if !columns.labels.isEmpty, !tokens_N.isEmpty {
@@ -167,7 +167,7 @@ struct Answerer {
     }
 
     /// The answer that a response gives; nil if the completion is missing.
-    private func answer(_ response: String, of completion: Completion, logprob: Double?, grammar: TextGrammar?) -> RowAnswer? {
+    private func answer(_ response: String, of completion: Completion, logprob: Double?) -> RowAnswer? {
         guard completion.missing == nil else { return nil }
         let text = response.withoutOuterSpace
         var answer = RowAnswer(response: text)
@@ -178,12 +178,12 @@ struct Answerer {
         }
         if columns.hasExpression {
             answer.expression = text
-            answer.response = answer.isTruncated ? nil : CalculationVerifier().answer(in: text, to: Question(asking: ""))
+            answer.response = answer.isTruncated ? nil : CalculationVerifier.response(for: text)
             answer.isMalformed = !answer.isTruncated && answer.response == nil
-        } else if answer.isTruncated {
-            answer.response = shape?.closing(text) ?? text
-        } else {
-            answer.isMalformed = grammar?.writes(text) == false
+        } else if let shape {
+            let closed = answer.isTruncated ? shape.closing(text) : text
+            answer.response = closed
+            answer.isMalformed = !shape.admits(closed)
         }
         return answer
     }

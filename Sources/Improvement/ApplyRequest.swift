@@ -179,6 +179,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             // An output is finished by the rule of the release that began it.
             names = Array(names.prefix(AddedColumns().names.count))
             stream.keepsEmptyRows = false
+        } else if columns.marksMalformed && partial.state.mayMarkMalformed == nil {
+            names.removeLast()
         }
         let resumed = partial.state.rows
         let work = LongWork("answering", of: survey.rows - resumed, "rows", isCountedBelow: false)

@@ -15,6 +15,8 @@ struct PartialOutput {
         var bytes: UInt64 = 0
         /// Nil in the state of a release that skipped empty rows, and added only response and confidence.
         var flaws: Flaws? = Flaws()
+        /// Nil in the state of a release that had no column `malformed`.
+        var mayMarkMalformed: Bool? = true
     }
 
     /// The numbers of answers that the user should check.

@@ -139,8 +139,8 @@ public struct ServeRequest: Sendable {
         request.learning = try learning?.resolved(for: source, in: environment)
         if let endpoint = source.endpoint { environment.notify = { [notify = environment.notify] in notify(endpoint.hidingKey(in: $0)) } }
         try await addEncoder(to: &options, environment: environment)
-        // Feedback and other adapters may teach answers of another form.
-        if learning == nil, adapters.isEmpty, let card = try source.trainedWeights?.card() { options.follow(card.job) }
+        // Other adapters may have learned answers of another form.
+        if learning == nil, adapters.isEmpty, let card = try source.card() { options.follow(card.job, learns: false) }
         try source.adapters?.checkNames(besides: [name ?? source.name, name == nil ? source.longName : nil, options.encoder?.name])
         options.adapters = source.adapters?.served
         (options.notes, options.retracts) = (source.notebook.map(ServedNotes.init), source.retracts)
@@ -207,6 +207,7 @@ public struct ServeRequest: Sendable {
             try openStore(true)
         }
         options.notes = server.notes
+        if let card = server.continuedJob { options.follow(card.job, learns: true) }
         return try await server.during { [options] in
             try await listen(
                 source, relay: connection?.relay, learning: server, options: options, environment: programs.environment, while: work)

@@ -17,6 +17,8 @@ package struct ServerOptions: Sendable {
     package var retracts = false
     /// The grammar of responses to conversations that state neither tools nor a format; nil for any text.
     package var grammar: TextGrammar?
+    /// The shape without which such a response is marked as malformed, since only an engine follows the grammar; nil to mark none.
+    package var shape: ResponseShape?
     /// Returns the value that is sent in place of such a response, if it has one; nil to send the model's text.
     package var computed: (@Sendable (String) -> String?)?
     /// The adapters that requests may choose; nil for none.

@@ -42,4 +42,11 @@ struct WrittenResponseTests {
         let earlier = try JSONDecoder().decode(Calibration.self, from: Data(#"{"steps": [{"from": 0, "answers": 8, "right": 1}]}"#.utf8))
         #expect(earlier.confidence(ofLogprob: 0, tokens: 9, isTruncated: false) == 0.25)
     }
+
+    @Test("the mark of a malformed response is the last column")
+    func malformed() {
+        let columns = AddedColumns(marksTruncation: true, marksMalformed: true)
+        #expect(columns.names == ["response", "confidence", "truncated", "malformed"])
+        #expect(columns.cells(of: RowAnswer(response: "none", isMalformed: true)).last?.text == "true")
+    }
 }

@@ -45,13 +45,53 @@ package indirect enum ResponseShape: Sendable, Hashable, Codable {
         return json.grammar
     }
 
-    /// A response that was cut off, without its unfinished item and with its brackets closed; other shapes' responses stay as they are.
+    /// The same syntax with any members and labels; nil if that is any text.
+    package var generalised: ResponseShape? {
+        switch self {
+        case .list: return .list(item: .value)
+        case .object, .map: return .map(value: .value)
+        case .either, .literal: return .value
+        case .cell: return nil
+        case .value, .string, .number, .decimal, .expression: return self
+        }
+    }
+
+    /// Whether a response has this shape; unlike the grammar, it admits JSON with any spacing and any order of members.
+    package func admits(_ response: String) -> Bool {
+        let text = response.withoutOuterSpace
+        func parts(after opener: Unicode.Scalar) -> [(name: String?, text: String)]? {
+            text.unicodeScalars.first == opener ? JSONNode.parts(ofDocument: text) : nil
+        }
+        switch self {
+        case .value: return JSONNode.parts(ofDocument: "[\(text)]")?.count == 1
+        case .string: return text.unicodeScalars.first == "\"" && ResponseShape.value.admits(text)
+        case .number: return JSONNode(number: text) != nil
+        case .literal(let texts): return texts.contains(text)
+        case .list(let item): return parts(after: "[")?.allSatisfy { item.admits($0.text) } ?? false
+        case .map(let value): return parts(after: "{")?.allSatisfy { value.admits($0.text) } ?? false
+        case .object(let members):
+            guard let stated = parts(after: "{") else { return false }
+            let names = Set(stated.compactMap { $0.name })
+            guard members.allSatisfy({ !$0.isRequired || names.contains($0.name) }) else { return false }
+            return stated.allSatisfy { part in
+                guard let member = members.first(where: { $0.name == part.name }) else { return part.text == "null" }
+                // A null member counts as an absent one.
+                return member.value.admits(part.text) || !member.isRequired && part.text == "null"
+            }
+        case .either(let shapes): return shapes.contains { $0.admits(text) }
+        case .cell, .decimal, .expression: return grammar().writes(text)
+        }
+    }
+
+    /// A response that was cut off, without its unfinished item and with its brackets closed; other texts stay as they are.
     package func closing(_ response: String) -> String {
         switch self {
         case .cell(let names, let separator):
             let items: [String] = response.split(separator: separator).map { String($0) }
             return items.filter { names.contains($0.withoutOuterSpace) }.joined(separator: separator)
-        case .list, .object, .map, .either: return Self.closing(json: response)
+        case .list, .object, .map, .either:
+            let closed = Self.closing(json: response)
+            return JSONNode.parts(ofDocument: closed) == nil ? response : closed
         default: return response
         }
     }

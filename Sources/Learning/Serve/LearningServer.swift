@@ -17,6 +17,8 @@ struct LearningServer: Sendable {
     /// The served notes; nil if weights are learned.
     let notes: ServedNotes?
     let journal: LiveJournal
+    /// The job whose form of answers the server keeps; nil if the model has learned none, or the task is of another kind.
+    let continuedJob: JobCard?
     private let learner: Learner
     private let notify: @Sendable (String) -> Void
 
@@ -32,6 +34,9 @@ struct LearningServer: Sendable {
         let clock = environment.world.clock
         notify = environment.notify
         let task = try await Self.task(learning.task, for: source, host: programs)
+        let card = try source.card()
+        let verifier: String? = (task?.rows as? JobTask)?.job.header.verifierName ?? task?.file?.verifier
+        continuedJob = task == nil || verifier == card?.job.verifierName ? card : nil
         try await programs.prepare(judging: task)
         if let note = task?.note { notify(note) }
         // A server that rewrites requests starts no rounds, but still serves, rolls back and purges the results of earlier ones.

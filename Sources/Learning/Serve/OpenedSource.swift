@@ -39,6 +39,9 @@ struct OpenedSource {
     /// The model if it is behind an API.
     var endpoint: ServedEndpoint? { if case .endpoint(let endpoint) = backend { endpoint } else { nil } }
 
+    /// The card of the job that the served weights or notes have learned; nil if there is none.
+    func card() throws -> JobCard? { try (run?.hasNotes == true ? resolved.result : trainedWeights)?.card() }
+
     /// Opens the source of a request.
     ///
     /// - Parameter storeOption: The option that names the store in suggested commands.

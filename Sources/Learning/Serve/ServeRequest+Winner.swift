@@ -58,8 +58,13 @@ extension PredictorPolicy {
 
 extension ServerOptions {
     /// Gives chat responses the form of a job's answers.
-    mutating func follow(_ job: Job.Header) {
-        grammar = job.shape?.grammar()
-        if job.kind == .calculations { computed = { CalculationVerifier().answer(in: $0, to: Question(asking: "")) } }
+    ///
+    /// - Parameter learns: Whether feedback may teach members and labels that the job did not have.
+    mutating func follow(_ job: Job.Header, learns: Bool) {
+        shape = learns ? job.shape?.generalised : job.shape
+        grammar = shape?.grammar()
+        guard job.kind == .calculations else { return }
+        computed = { CalculationVerifier.response(for: $0) }
+        shape = .number
     }
 }

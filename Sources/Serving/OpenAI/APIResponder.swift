@@ -138,6 +138,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         if let known = journaled?.remembered {
             // The memory has its calls in one form, whatever the model's is.
             plan.callParser = asked.tools.map { ToolCallParser($0, form: .tagged) }
+            plan = plan.following(options, engine: nil)
             started = StartedAnswer(
                 ticket: known.ticket,
                 solved: asked.solver.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) })

@@ -71,6 +71,7 @@ struct ChoicesFormat: EndpointFormat {
         let calls = sequence.parts.calls, text = sequence.text
         var members = choice(
             sequence.index, finish: sequence.reason, hasCalled: !calls.isEmpty, tokens: sequence.tokens, isFirst: true)
+        if sequence.isMalformed { members["malformed"] = .bool(true) }
         var offset = 0
         members["logprobs"] = plan.asked.alternatives == nil ? .null : logprobs(sequence.scored, offset: &offset)
         guard isChat else {
@@ -92,6 +93,7 @@ struct ChoicesFormat: EndpointFormat {
         hasCalled[delta.index] = hasCalled[delta.index] || !calls.isEmpty
         var members = choice(
             delta.index, finish: delta.reason, hasCalled: hasCalled[delta.index], tokens: delta.tokens, isFirst: delta.isFirst)
+        if delta.isMalformed { members["malformed"] = .bool(true) }
         let hasLogprobs = plan.asked.alternatives != nil && !delta.scored.isEmpty
         members["logprobs"] = hasLogprobs ? logprobs(delta.scored, offset: &offsets[delta.index]) : .null
         guard isChat else {

@@ -14,6 +14,8 @@ struct CompletionPlan: Sendable {
     let callKey: SeedTree
     /// The empty holder of each sequence's text; nil if text is sent as it is generated, with any marks of `Retraction`.
     var held: HeldText?
+    /// The shape without which a response is marked as malformed; nil to mark none.
+    var expectedShape: ResponseShape?
 
     /// - Parameter root: A fresh random number, which seeds the sampling if the request has no seed.
     /// - Throws: If a prompt is invalid, or leaves no room in the context for a completion.

@@ -30,6 +30,9 @@ struct HeldText: Sendable {
         return (standing, standingTokens(bytes: scanner.hasStopped ? standing.utf8.count : .max), scanner.hasStopped ? .stopString : reason)
     }
 
+    /// The model's own text if a value replaces it; else nil.
+    func expression(after rest: String) -> String? { computed == nil ? nil : Retraction.resolved(text + rest) }
+
     /// The tokens with a part in the first bytes of the text that stands, and special tokens among them.
     private func standingTokens(bytes limit: Int) -> [GeneratedToken] {
         guard let spelling else { return [] }
@@ -68,6 +71,7 @@ extension CompletionPlan {
     func following(_ options: ServerOptions, engine: (any GenerationEngine)?) -> CompletionPlan {
         guard asked.conversation != nil, asked.tools == nil, asked.format == .text else { return self }
         var plan = self
+        plan.expectedShape = options.shape
         if let grammar = options.grammar, !options.retracts, engine?.takesConstraints == true {
             plan.request.constraint = TextConstraint(grammar)
         }

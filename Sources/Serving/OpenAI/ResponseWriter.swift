@@ -25,7 +25,7 @@ struct ResponseWriter: Sendable {
         sequences = (0..<plan.request.sequences).map { index in
             SequenceOutput(
                 index: index, prompt: plan.asked.echoes ? plan.promptTexts[index / plan.request.samples] : "", calls: plan.callParser,
-                key: plan.callKey("sequence", index), held: plan.held)
+                key: plan.callKey("sequence", index), held: plan.held, shape: plan.expectedShape)
         }
     }
 

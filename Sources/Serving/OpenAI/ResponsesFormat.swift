@@ -153,6 +153,7 @@ struct ResponsesFormat: EndpointFormat {
                 "output_tokens_details": .object(["reasoning_tokens": .number("\(reasoning)")]),
             ])
             if let solved = head.solved { members.merge(solved.members) { $1 } }
+            if sequence.isMalformed { members["malformed"] = .bool(true) }
             if let further = head.choiceMembers[0] { members.merge(further) { $1 } }
         }
         return .object(members)

@@ -13,6 +13,11 @@ struct SequenceOutput: Sendable {
     private(set) var scored: [GeneratedToken] = []
     /// Why it ended; nil until it has.
     private(set) var reason: StopReason?
+    /// Whether it has ended without the expected shape.
+    private(set) var isMalformed = false
+    /// The model's own text, if the output is its computed value.
+    private(set) var expression: String?
+    private let shape: ResponseShape?
     /// The echoed prompt, until the first event has taken it.
     private var prompt: String?
     private var reader: ToolCallParser?
@@ -26,7 +31,8 @@ struct SequenceOutput: Sendable {
     ///   - calls: Separates tool calls from text; nil if there are no tools.
     ///   - key: The seed of the ids of tool calls.
     ///   - held: Holds the text until it stands; nil to pass it on at once.
-    init(index: Int, prompt: String, calls reader: ToolCallParser?, key: SeedTree, held: HeldText? = nil) {
+    init(index: Int, prompt: String, calls reader: ToolCallParser?, key: SeedTree, held: HeldText? = nil, shape: ResponseShape? = nil) {
+        self.shape = shape
         (self.index, self.prompt, self.reader, self.key, self.held) = (index, prompt, reader, key, held)
     }
 
@@ -46,9 +52,12 @@ struct SequenceOutput: Sendable {
             if keepsScores { delta.scored = scored }
             if held == nil { add(reader?.append(text) ?? [.text(text)], to: &delta) }
         case .end(_, var reason, var text):
+            expression = held?.expression(after: text)
             if let held { (text, delta.scored, reason) = held.released(after: text, reason: reason) }
             (delta.reason, self.reason) = (reason, reason)
             add((reader?.append(text) ?? [.text(text)]) + (reader?.finish() ?? []), to: &delta)
+            isMalformed = shape?.admits(self.text) == false
+            delta.isMalformed = isMalformed
         }
         tokens += delta.tokens
         scored += delta.scored
@@ -101,6 +110,8 @@ struct SequenceDelta: Sendable, Hashable {
     var tokens: [TokenID] = []
     var scored: [GeneratedToken] = []
     var reason: StopReason?
+    /// Whether the sequence has ended without the expected shape.
+    var isMalformed = false
 }
 
 extension [OutputPart] {

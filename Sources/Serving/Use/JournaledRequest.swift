@@ -56,7 +56,11 @@ struct JournaledRequest: Sendable {
     /// Records the answer, also one that the client has stopped.
     func record(_ sequences: [SequenceOutput], as metadata: ResponseMetadata, at time: Double) {
         guard journal is any ConversationJournal || sequences.allSatisfy({ $0.reason != nil }) else { return }
-        let responses = sequences.map { (ToolCall.text($0.text, calling: $0.parts.calls), [nil, .length].contains($0.reason)) }
+        let responses = sequences.map { sequence -> (text: String, isCut: Bool) in
+            // Feedback on a computed value must teach the expression, and not the value.
+            let text = ToolCall.text(sequence.expression ?? sequence.text, calling: sequence.parts.calls)
+            return (text, sequence.reason == nil || sequence.reason == .length)
+        }
         journal.record(noted(answer(responses, as: metadata, at: time)))
     }
 

@@ -60,6 +60,13 @@ package struct CalculationVerifier: ReferenceVerifier {
         return ExactNumber(value.isWhole ? value.text : "\(value.approximate)")?.text
     }
 
+    /// The value that a user gets for a model's text; nil for arithmetic without a value, from which no operand may be taken.
+    package static func response(for text: String) -> String? {
+        guard let answer = JudgedResponse(text)?.answer.withoutOuterSpace else { return nil }
+        let isArithmetic = answer.count(where: \.isLetter) <= 1 && answer.dropFirst().contains { operators.contains($0) }
+        return isArithmetic ? value(of: answer) : result(of: answer)
+    }
+
     private static let operators = Set("+-−*×·/÷^")
 
     private static func result(of answer: String) -> String? { value(of: answer) ?? AnswerRule.number.answer(in: answer) }

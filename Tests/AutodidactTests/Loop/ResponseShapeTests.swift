@@ -53,7 +53,18 @@ struct ResponseShapeTests {
         "JSON that was cut off keeps its finished items, and parses",
         arguments: [
             (#"{"a": 1, "b": ["x,\"]", "y"#, #"{"a": 1, "b": ["x,\"]"]}"#), (#"[{"a": 1}, {"a": 2, "b"#, #"[{"a": 1}]"#),
-            (#"{"a": 12"#, "{}"),
+            (#"{"a": 12"#, "{}"), ("Well, it is", "Well, it is"),
         ])
     func closing(cut: String, closed: String) { #expect(ResponseShape.map(value: .value).closing(cut) == closed) }
+
+    @Test("JSON has a shape in any order and spacing, and a generalised shape takes new members")
+    func admitted() throws {
+        let shape = ResponseShape.object(members: [
+            .init(name: "a", value: .number, isRequired: true), .init(name: "b", value: .list(item: .string), isRequired: false),
+        ])
+        for text in [#" {"b" : ["x"],  "a": 1}"#, #"{"a": 1, "b": null}"#] { #expect(shape.admits(text), "\(text)") }
+        for text in [#"{"a": 1} or so"#, #"{"a": "1"}"#, #"{"a": 1, "c": 2}"#, "{}", "[]", ""] { #expect(!shape.admits(text), "\(text)") }
+        let general = try #require(shape.generalised).grammar()
+        #expect(general.writes(#"{"c": [true]}"#) && !general.writes("[]") && !general.writes("none"))
+    }
 }

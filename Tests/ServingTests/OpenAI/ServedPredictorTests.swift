@@ -47,4 +47,15 @@ struct ServedPredictorTests {
         let texts: [JSONNode] = events.compactMap { $0.at("choices", "0", "delta", "content") }
         #expect(texts == [.string(""), .string("4")])
     }
+
+    @Test("a response that no grammar has held is marked if it lacks the shape of the answers", arguments: [true, false])
+    func malformed(isMalformed: Bool) async throws {
+        var options = ServerOptions()
+        options.shape = isMalformed ? ResponseShape.list(item: .value) : ResponseShape.cell(names: ["warm"], separator: ",")
+        let mark: JSONNode? = isMalformed ? JSONNode.bool(true) : nil
+        let whole = try await chat(#""stream": false"#, by: predictor, options: options).json
+        let events = try await chat(#""stream": true"#, by: predictor, options: options).events
+        #expect(whole.at("choices", "0", "malformed") == mark)
+        #expect(events.last?.at("choices", "0", "malformed") == mark)
+    }
 }

@@ -60,6 +60,8 @@ struct ReferenceVerifierTests {
         let values = ["x = ( 9 - 2 ) * 3": "21", "0.1 + 0.2": "0.3", "1 - 7 / 2 = 4": "-2.5"]
         for (expression, value) in values { #expect(CalculationVerifier.value(of: expression) == value) }
         for text in ["1 / 0", "2 +", "2 * x = 6", ""] { #expect(CalculationVerifier.value(of: text) == nil) }
+        let responses: [String?] = ["2 * 3\n", "The answer is 6.", "6 / ( 6 - 6 )", "6 +"].map { CalculationVerifier.response(for: $0) }
+        #expect(responses == ["6", "6", nil, nil])
         try await expect(CalculationVerifier(), "0.67", ["2 / 3": 1, "0.671": 0, "3 / 2": 0])
         try await expect(CalculationVerifier(), "6", ["2 * 3": 1, "The answer is 6.": 1, "2 + 3 = 6": 0, "19 / 3": 0])
     }
