@@ -26,7 +26,9 @@ struct JobScoring {
         return Answer(problem: problem, isRight: isRight, statistics: statistics)
     }
 
-    func answer(in episode: Episode) -> Answer { answer(episode.response, to: episode.problem, isRight: episode.verdict.isCorrect) }
+    func answer(in episode: Episode) -> Answer {
+        Answer(problem: episode.problem, isRight: episode.verdict.isCorrect, statistics: measures.map { $0.statistics(ofApplied: episode) })
+    }
 
     /// The score of some answers; `improved` holds the improved model's on the same rows.
     func score(_ name: String, of answers: [Answer], improved: [Answer]? = nil) -> ImprovementResult.Score {

@@ -1,7 +1,5 @@
 import Autodidact
-import Composition
 import Foundation
-import Reports
 import Testing
 
 @testable import Improvement
@@ -48,5 +46,13 @@ struct WrittenResponseTests {
         let columns = AddedColumns(marksTruncation: true, marksMalformed: true)
         #expect(columns.names == ["response", "confidence", "truncated", "malformed"])
         #expect(columns.cells(of: RowAnswer(response: "none", isMalformed: true)).last?.text == "true")
+    }
+
+    @Test("a list that was cut off is measured with the items that apply keeps")
+    func truncated() {
+        var header = Job.Header(name: "rows", kind: .entities, columns: JobColumns())
+        header.shape = .list(item: .value)
+        let cut = episode(#"[["Al", "a"], ["Ul"#, reference: #"[["Al", "a"], ["Ulm", "b"]]"#, end: .length)
+        #expect(JobScoring(header).answer(in: cut).statistics == [[1, 1, 2]])
     }
 }

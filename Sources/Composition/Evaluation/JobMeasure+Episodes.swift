@@ -7,9 +7,7 @@ extension JobMeasure {
     ///
     /// - Parameter improved: Another model's episodes in the same order of problems; the difference is its value minus this one.
     package func measured(_ episodes: [Episode], improved: [Episode]? = nil) -> MeasuredValue {
-        func rows(of list: [Episode]) -> [[Double]] {
-            list.map { statistics(of: $0.response, reference: $0.problem.reference, prompt: $0.problem.prompt) }
-        }
+        func rows(of list: [Episode]) -> [[Double]] { list.map { statistics(ofApplied: $0) } }
         return measured(rows: rows(of: episodes), improved: improved.map { rows(of: $0) })
     }
 

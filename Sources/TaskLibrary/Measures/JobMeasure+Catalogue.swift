@@ -1,6 +1,12 @@
 extension JobMeasure {
     /// The measures of a job's field besides accuracy; may be empty.
     package static func all(for header: Job.Header) -> [JobMeasure] {
+        var measures = usual(for: header)
+        for index in measures.indices { measures[index].shape = header.shape }
+        return measures
+    }
+
+    private static func usual(for header: Job.Header) -> [JobMeasure] {
         guard header.harness == nil else { return [] }
         if let verifier = header.verifier, verifier != header.kind.verifier {
             // Other verifiers have references of their own kind, and a judge needs none.
@@ -56,10 +62,7 @@ extension JobMeasure {
 
     private static func microF1(_ form: LabelForm) -> JobMeasure {
         JobMeasure("microF1", name: "micro F1", .microF1) { answer, reference, _ in
-            // Unknown labels count, and match nothing.
-            let stated: [Int] = form.indices(in: answer).map { $0 ?? -1 }
-            let expected: [Int] = form.indices(in: reference).map { $0 ?? -2 }
-            return MatchCounts(stated, expected: expected).statistics
+            MatchCounts(form.classes(in: answer), expected: form.classes(in: reference)).statistics
         }
     }
 

@@ -20,6 +20,8 @@ package struct JobMeasure: Sendable {
     package let key: String
     /// The name for people.
     package let name: String
+    /// The shape in which `apply` closes a response that was cut off; nil if responses are free.
+    var shape: ResponseShape?
     private let scale: Scale
     private let aggregation: Aggregation
     private let measure: @Sendable (_ answer: String, _ reference: String, _ prompt: String) -> [Double]
@@ -55,6 +57,12 @@ package struct JobMeasure: Sendable {
     /// A response that ends within its reasoning counts as an empty one.
     package func statistics(of response: String, reference: String, prompt: String) -> [Double] {
         measure(JudgedResponse(response)?.answer.withoutOuterSpace ?? "", reference, prompt)
+    }
+
+    /// The same for an episode's response as `apply` writes it: one that was cut off keeps its finished items.
+    package func statistics(ofApplied episode: Episode) -> [Double] {
+        let closed: String? = episode.stopReason == .length ? shape?.closing(episode.response.withoutOuterSpace) : nil
+        return statistics(of: closed ?? episode.response, reference: episode.problem.reference, prompt: episode.problem.prompt)
     }
 
     /// The value of rows with these statistics; finite, and 0 without rows.

@@ -58,6 +58,7 @@ struct JobMeasureTests {
         let references = ["a, b", "a", "a"]
         let measures = JobMeasure.all(for: AnswerCodecTests.job(.labelSets, references).header)
         #expect(isClose(value(measures[0], ["a", "A", "a, unknown"], references), 0.75))
+        #expect(isClose(value(measures[0], ["new, a"], ["a, new"]), 1))
         #expect(isClose(value(measures[1], ["a", "A", "a, unknown"], references), 0.5))
     }
 
