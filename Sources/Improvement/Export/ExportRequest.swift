@@ -55,6 +55,9 @@ public struct ExportRequest: Sendable, Hashable, Codable {
         try validate()
         let found = try role == nil ? store.winner(named: run) : nil
         guard let winner = found, winner.runID == nil, let model, isForModelAlone else {
+            if found?.isFinished == false, self.model != nil {
+                environment.notify("note: the predictor of an unfinished improvement is exported only if --model is the sole option")
+            }
             return try await Exporter(self, winner: found, in: store, environment: environment.with(store)).export()
         }
         try environment.checkKeys(for: [])
