@@ -179,7 +179,7 @@ struct Answerer {
         if columns.hasExpression {
             answer.expression = text
             answer.response = answer.isTruncated ? nil : CalculationVerifier.response(for: text)
-            answer.isMalformed = !answer.isTruncated && answer.response == nil
+            answer.isMalformed = answer.response == nil
         } else if let shape {
             let closed = answer.isTruncated ? shape.closing(text) : text
             answer.response = closed

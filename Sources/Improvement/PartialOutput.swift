@@ -64,7 +64,7 @@ struct PartialOutput {
         state.unanswered += unanswered
         state.flaws?.truncatedResponses += answers.count(where: \.isTruncated)
         state.flaws?.truncatedInputs += answers.count(where: \.isInputTruncated)
-        state.flaws?.malformedResponses += answers.count(where: \.isMalformed)
+        state.flaws?.malformedResponses += answers.count { $0.isMalformed && !$0.isTruncated }
         try write(lines.joined())
     }
 
