@@ -12,7 +12,8 @@ struct WrittenResponseTests {
     ) -> Episode {
         let logprobs = [Float](repeating: log(probability), count: tokens)
         let completion = Completion(
-            tokens: [TokenID](repeating: 1, count: tokens), logprobs: Logprobs(logprobs), drawnLogprobs: Logprobs(logprobs), stopReason: end)
+            tokens: [TokenID](repeating: 1, count: tokens), logprobs: Logprobs(logprobs), drawnLogprobs: Logprobs(logprobs),
+            stopReason: end)
         return Episode(
             problem: Problem(task: "rows", canonical: "q", prompt: "q", reference: reference, level: 1), turns: [Turn.policy(completion)],
             response: response, stopReason: end, verdict: .wrong(score: score, feedback: "differs"),

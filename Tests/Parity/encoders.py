@@ -147,7 +147,8 @@ def code_points() -> list[str]:
 
 
 def make(root: Path, token_texts: list[str]) -> None:
-    for name, tokenizer, pooling in [("wordpiece", word_piece(), "mean"), ("unigram", unigram(), "cls"), ("distilbert", word_piece(), "mean")]:
+    encoders = [("wordpiece", word_piece(), "mean"), ("unigram", unigram(), "cls"), ("distilbert", word_piece(), "mean")]
+    for name, tokenizer, pooling in encoders:
         make_encoder(root / name, tokenizer, pooling, is_distilled=name == "distilbert")
         record(root / name, TEXTS, token_texts)
 
