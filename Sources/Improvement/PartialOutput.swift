@@ -15,6 +15,8 @@ struct PartialOutput {
         var bytes: UInt64 = 0
         /// Nil in the state of a release that skipped empty rows, and added only response and confidence.
         var flaws: Flaws? = Flaws()
+        /// Nil in the state of a release that had no column `malformed`.
+        var mayMarkMalformed: Bool? = true
     }
 
     /// The numbers of answers that the user should check.
@@ -62,7 +64,7 @@ struct PartialOutput {
         state.unanswered += unanswered
         state.flaws?.truncatedResponses += answers.count(where: \.isTruncated)
         state.flaws?.truncatedInputs += answers.count(where: \.isInputTruncated)
-        state.flaws?.malformedResponses += answers.count(where: \.isMalformed)
+        state.flaws?.malformedResponses += answers.count { $0.isMalformed && !$0.isTruncated }
         try write(lines.joined())
     }
 
