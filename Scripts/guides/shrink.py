@@ -6,6 +6,7 @@ the work and a slow machine does not fail.
 
 import os
 import sys
+from pathlib import Path
 
 RUN = "evaluation.problems=16 evaluation.samplesPerProblem=1 evaluation.sealedProblems=8"
 # The settings of each recipe that the manual runs.
@@ -41,6 +42,11 @@ def shrunk(arguments: list[str], model: str, port: str) -> list[str]:
     match words[0]:
         case "improve" if "notes" in words:
             return [*words, "--calls", "400"]
+        case "improve" if "--agent" in words:
+            # Each episode starts a process, and the number of goals decides how many are played.
+            goals = Path(words[1])
+            goals.write_bytes(b"".join(goals.read_bytes().splitlines(keepends=True)[:40]))
+            return with_settings([*words, "--model", model], "recipe.problemsPerStep=1 recipe.samplesPerProblem=2")
         case "improve" if not {"--model", "--from", "--by"} & set(words):
             return [*words, "--model", model]
         case "run":

@@ -114,7 +114,8 @@ struct FinalTest {
         }
         try family.verifier.confirm()
         return Measurement(
-            after: played.map(Self.wrongIfUnscorable), before: before, heldOut: calibrating, calibration: Calibration(of: calibrating),
+            after: played.map(Self.wrongIfUnscorable), before: before, heldOut: calibrating,
+            calibration: Calibration(of: calibrating, in: family),
             unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
             unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint, predictor: predictor
         )

@@ -89,11 +89,15 @@ struct PredictorContest {
             var search = PredictorSearch(
                 job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: left, clock: environment.world.clock
             ) { trial, newBest in
+                let leading: Double = open.record.contest?.savedValue ?? -.infinity
                 if let newBest, trial.value > saved {
                     try newBest.save(to: folder)
                     open.record.contest?.savedValue = trial.value
                 }
                 try add(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
+                if newBest != nil, trial.value > saved, trial.value < leading {
+                    environment.notify("It is preferred: the scores differ only within the noise, and its probabilities fit better.")
+                }
             }
             for note in try search.run(encoders: encoders) { open.note(note) }
         } else if state.trials.isEmpty {

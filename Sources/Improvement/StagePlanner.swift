@@ -155,8 +155,8 @@ struct StagePlanner: Sendable {
             let teachesItself = [OnlineRFT.card.slug, PseudoLabels.card.slug, GRPO.card.slug].contains(plan.recipe)
             if teachesItself { plan.settings["gate.minimumImprovement"] = "0.0001" }
         }
-        if choosesByValidation && plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation(seconds: plan.training)) { $1 } }
+        if choosesByValidation && plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
 
@@ -170,11 +170,12 @@ struct StagePlanner: Sendable {
         guard defaults.settings["adapter.rank"] != nil, !isPlayed else { return [:] }
         var batch = defaults.batch
         while batch > 2, Double(batch / 2) * costs.tokens >= 160, seconds < 200 * Double(batch) * costs.training { batch /= 2 }
+        if batch == defaults.batch { return [:] }
         let steps = min(CountLimits.items, fineTuningSteps * defaults.batch / batch)
         return ["recipe.sequencesPerStep": "\(batch)", "recipe.steps": "\(steps)"]
     }
 
-    /// The settings by which given answers continue a result; docs/background/results.md has their measurements.
+    /// The settings by which given answers continue a result, as measured by Scripts/bench-continuing.
     private func continuation(seconds: Double) -> [String: String] {
         var settings = Self.choice
         if isPlayed { return settings }

@@ -129,6 +129,7 @@ extension Predictor {
             return readsRows && entry.folder.allSatisfy { $0.isLetter || $0.isNumber || $0 == "-" }
         }
         guard membersFit, !card.members.isEmpty, space.kind == card.codec.kind, space.width > 0, space.longestAnswer > 0,
+            space.threshold > 0, space.threshold < 1,
             space.width == OutputSpace.outputNames(space.kind, names: card.codec.names).count
         else { throw Self.damage(of: file) }
         let members = try card.members.map { try Member(folder: folder.appending(path: $0.folder), input: $0.input, space: space) }

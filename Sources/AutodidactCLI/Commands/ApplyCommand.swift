@@ -11,9 +11,9 @@ struct ApplyCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
         commandName: "apply", abstract: "Answer the rows of a file with the model that a run or an improvement made.",
         discussion: """
-            Each row is written as it was, with 'response' and 'confidence', the chance that the response is right. If it is interrupted, \
-            the same command continues. Written responses also get 'truncated', and calculations their 'expression'. \
-            A model of numbers adds its own columns.
+            Each row is written as it was, with 'response' and 'confidence', the chance that the response is right, or for free text \
+            its expected chrF. If it is interrupted, the same command continues. Written responses also get 'truncated', those of a \
+            fixed form 'malformed', and calculations their 'expression'. A model of numbers adds its own columns.
             """)
 
     @Argument(
