@@ -10,7 +10,7 @@ struct FineTuning {
     struct Settings {
         let rate: Float
         let batch: Int
-        let mostSteps: Int
+        var mostSteps: Int
     }
 
     private let features: EncoderFeatures

@@ -40,6 +40,15 @@ package struct PredictorSearch {
         let pace: Double
     }
 
+    /// A finished fine-tuning.
+    private struct Run {
+        let start: Start
+        let settings: FineTuning.Settings
+        let loss: Double
+        /// Whether it lowered the best predictor's loss by one percent, alone or in a blend.
+        let hasGained: Bool
+    }
+
     /// The training rows that have a target, in random order.
     private let examples: [Example]
     private let testRows: Int
@@ -109,7 +118,8 @@ package struct PredictorSearch {
         if starts.isEmpty && !encoders.isEmpty && !isSolved {
             notes.append("the time is too short for an encoder to read these rows; give it more --time")
         }
-        try fineTune(starts)
+        let runs = try fineTune(starts)
+        try lengthenBest(of: runs)
         return notes
     }
 
@@ -172,29 +182,48 @@ package struct PredictorSearch {
         return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)
     }
 
-    /// Fine-tunes the best frozen encoder that has time for enough passes, or else the fastest, and then others while the loss falls.
-    private mutating func fineTune(_ frozen: [Start]) throws {
+    /// Fine-tunes the best frozen encoder that has time for enough passes, or else the fastest, and then others until two bring no gain.
+    private mutating func fineTune(_ frozen: [Start]) throws -> [Run] {
         var starts = frozen.sorted { $0.loss < $1.loss }
-        while !isSolved, let fastest = starts.map(\.pace).min() {
-            let isFirst = starts.count == frozen.count
-            let affordable = starts.map { secondsLeft(pace: $0.pace) / max(Self.trainingCost * $0.pace, 1e-9) }
+        var runs: [Run] = []
+        while !isSolved, runs.count(where: { !$0.hasGained }) < 2, let fastest = starts.map(\.pace).min() {
+            let isFirst = runs.isEmpty
+            let affordable = starts.map(affordableRows)
             let enough = affordable.firstIndex { $0 >= (isFirst ? 2 : 1.5) * Double(examples.count) }
-            guard let index = enough ?? (isFirst ? starts.firstIndex { $0.pace <= 1.3 * fastest } : nil) else { return }
+            guard let index = enough ?? (isFirst ? starts.firstIndex { $0.pace <= 1.3 * fastest } : nil) else { break }
             let start = starts.remove(at: index)
             let settings = FineTuning.Settings(for: start.features, kind: space.kind, rows: examples.count)
             guard affordable[index] >= Double(2 * FineTuning.warmUp * settings.batch) else {
                 if isFirst { notes.append("the time is too short to fine-tune an encoder; more --time may gain") }
-                return
+                break
             }
-            let began = elapsed()
-            let before = board.best?.loss ?? .infinity
-            let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)
-            let steps = try tuning.run(on: examples, key: key(named: start.name)) { secondsLeft(pace: start.pace) }
-            let member = Member.encoder(tuning.encoder, tuning.head)
-            let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
-            try enter(member, kind: "fine-tuned encoder", base: start.name, logits: logits, pace: start.pace, steps: steps, began: began)
-            if board.best?.loss ?? .infinity > 0.99 * before { return }
+            runs.append(try fineTune(start, named: start.name, settings: settings))
         }
+        return runs
+    }
+
+    /// Repeats the best fine-tuning with up to three times its steps, since small files need many passes (arXiv:2006.04884).
+    private mutating func lengthenBest(of runs: [Run]) throws {
+        guard !isSolved, let best = runs.filter({ $0.loss < $0.start.loss }).min(by: { $0.loss < $1.loss }) else { return }
+        var settings = best.settings
+        guard affordableRows(from: best.start) >= 1.5 * Double(settings.mostSteps * settings.batch) else { return }
+        settings.mostSteps *= 3
+        _ = try fineTune(best.start, named: "\(best.start.name), trained longer", settings: settings)
+    }
+
+    /// The rows that fine-tuning can learn in the time that is left, with repetitions.
+    private func affordableRows(from start: Start) -> Double { secondsLeft(pace: start.pace) / max(Self.trainingCost * start.pace, 1e-9) }
+
+    private mutating func fineTune(_ start: Start, named name: String, settings: FineTuning.Settings) throws -> Run {
+        let began = elapsed()
+        let before = board.best?.loss ?? .infinity
+        let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)
+        let steps = try tuning.run(on: examples, key: key(named: name)) { secondsLeft(pace: start.pace) }
+        let member = Member.encoder(tuning.encoder, tuning.head)
+        let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
+        try enter(member, kind: "fine-tuned encoder", base: name, logits: logits, pace: start.pace, steps: steps, began: began)
+        let loss = logits.joined().allSatisfy(\.isFinite) ? try board.loss(of: logits) : .infinity
+        return Run(start: start, settings: settings, loss: loss, hasGained: board.best?.loss ?? .infinity <= 0.99 * before)
     }
 
     /// Reports a model, and the blend that it improves.
