@@ -3,6 +3,7 @@
 import csv
 import json
 import random
+import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -11,6 +12,9 @@ from typing import Any, Literal
 Row = dict[str, Any]
 Kind = Literal["labels", "sets", "scores", "fields", "entities", "passages", "text", "queries", "sums", "numbers"]
 Answerer = Callable[[list[Row]], list[str]]
+
+# Spaces, and punctuation that is not between two digits.
+IGNORED = re.compile(r"""\s|(?<!\d)[.,;:!?"'`]|[.,;:!?"'`](?!\d)""")
 
 
 @dataclass(frozen=True)
@@ -44,9 +48,17 @@ class Job:
         """The rows without their answers."""
         return [{column: row[column] for column in self.inputs} for row in rows]
 
-    def split(self, tasks: Path, most: int) -> tuple[list[Row], list[Row]]:
+    def learnable(self, tasks: Path) -> list[Row]:
+        """The training file without rows whose input equals a test row's but for case, spacing or punctuation, as in `improve`."""
+
+        def folded(row: Row) -> tuple[str, ...]:
+            return tuple(IGNORED.sub("", row[column].lower()) for column in self.inputs)
+
+        tested = {folded(row) for row in read_rows(tasks / self.test)}
+        return [row for row in read_rows(tasks / self.train) if folded(row) not in tested]
+
+    def split(self, rows: list[Row], most: int) -> tuple[list[Row], list[Row]]:
         """Training rows, and validation rows: about 15 % or `most`, if fewer. Rows with the same first input stay together."""
-        rows = read_rows(tasks / self.train)
         by_input: dict[str, list[Row]] = {}
         for row in rows:
             by_input.setdefault(row[self.inputs[0]], []).append(row)

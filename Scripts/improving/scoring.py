@@ -135,9 +135,15 @@ def value(measure: str, rows: Statistics) -> float:
     return float(100 * table.mean())
 
 
+def interval(rows: int, statistic: Callable[[Any], float]) -> tuple[float, float]:
+    """The 95 % bootstrap interval of a statistic, which gets the indices of the resampled rows."""
+    draws = np.random.default_rng(1).integers(rows, size=(RESAMPLES, rows))
+    low, high = np.percentile([statistic(draw) for draw in draws], [2.5, 97.5])
+    return low, high
+
+
 def lead(measure: str, first: Statistics, second: Statistics) -> tuple[float, float, float]:
     """The first's value minus the second's, with the ends of its paired 95 % bootstrap interval."""
     tables = np.asarray([first, second])
-    draws = np.random.default_rng(1).integers(len(first), size=(RESAMPLES, len(first)))
-    low, high = np.percentile([value(measure, tables[0, rows]) - value(measure, tables[1, rows]) for rows in draws], [2.5, 97.5])
+    low, high = interval(len(first), lambda rows: value(measure, tables[0, rows]) - value(measure, tables[1, rows]))
     return value(measure, first) - value(measure, second), low, high

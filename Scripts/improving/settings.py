@@ -18,8 +18,8 @@ from pathlib import Path
 import numpy as np
 from transformers import AutoTokenizer
 
-from .jobs import JOBS, Job, Row
-from .scoring import RESAMPLES
+from .jobs import JOBS, Job, Row, read_rows
+from .scoring import interval
 
 INSTRUCTION = "Answer."
 VALIDATION_TOKENS = 8_000
@@ -44,7 +44,7 @@ class Trial:
         self.job = job
         self.program = program
         self.tokenizer = AutoTokenizer.from_pretrained(job.model)
-        self.train, validation = job.split(tasks, 500)
+        self.train, validation = job.split(read_rows(tasks / job.train), 500)
         self.row_tokens = np.mean([len(self.tokenizer.encode(row[job.inputs[0]] + row[job.answer])) + 8 for row in self.train])
         self.validation = validation[: int(VALIDATION_TOKENS / self.row_tokens)]
 
@@ -95,8 +95,7 @@ def summary(entry: Row, first: Row) -> str:
     """An arm's loss per token, and its ratio to that of the first arm with a paired 95 % bootstrap interval."""
     losses, tokens = np.asarray(entry["losses"]).T
     others = np.asarray(first["losses"])[:, 0]
-    draws = np.random.default_rng(1).integers(len(losses), size=(RESAMPLES, len(losses)))
-    low, high = np.percentile(losses[draws].sum(1) / others[draws].sum(1), [2.5, 97.5])
+    low, high = interval(len(losses), lambda rows: losses[rows].sum() / others[rows].sum())
     ratio = f"{losses.sum() / others.sum():.3f} [{low:.3f}, {high:.3f}]"
     return f"{entry['conditions']}: loss {losses.sum() / tokens.sum():.4f}, ratio {ratio}, n = {len(losses)}, {entry['seconds']} s"
 

@@ -28,7 +28,7 @@ class Contest:
         self.job = job
         self.tasks = tasks
         self.deadline = math.inf
-        self.train, self.validation = job.split(tasks, 500)
+        self.train, self.validation = job.split(job.learnable(tasks), 500)
         self.trials: dict[str, float] = {}
         self.best: Candidate | None = None
         self.validation_seconds = 0.0

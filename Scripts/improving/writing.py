@@ -12,7 +12,7 @@ from peft import LoraConfig
 from transformers import AutoModelForCausalLM, AutoTokenizer, TrainerCallback
 from trl import SFTConfig, SFTTrainer
 
-from .jobs import Candidate, Job, Row, read_rows
+from .jobs import Candidate, Job, Row
 
 RATES = (4e-4, 1e-3)
 PILOT_SHARE = 0.08
@@ -40,10 +40,9 @@ class Deadline(TrainerCallback):  # type: ignore[misc]
 class Writer:
     def __init__(self, job: Job, tasks: Path, precision: str) -> None:
         self.job = job
-        self.tasks = tasks
         self.is_half = precision == "bf16"
         self.tokenizer = AutoTokenizer.from_pretrained(job.model)
-        self.rows = read_rows(tasks / job.train)
+        self.rows = job.learnable(tasks)
         answers = sorted(len(self.tokenizer.encode(row[job.answer])) for row in self.rows)
         prompts = sum(len(self.tokenizer.encode(row[job.inputs[0]])) for row in self.rows)
         self.most_tokens = answers[len(answers) * 99 // 100] * 5 // 4 + 8
@@ -83,7 +82,7 @@ class Writer:
     def pilot_loss(self, rate: float, seconds: float) -> float:
         """The loss on validation rows after a short training."""
         with tempfile.TemporaryDirectory() as folder:
-            trainer = self.trainer(*self.job.split(self.tasks, 12 * self.batch), folder)
+            trainer = self.trainer(*self.job.split(self.rows, 12 * self.batch), folder)
             trainer.add_callback(Deadline(rate, PILOT_SHARE * seconds))
             trainer.train()
             return round(float(trainer.evaluate()["eval_loss"]), 4)

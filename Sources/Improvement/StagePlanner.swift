@@ -155,39 +155,41 @@ struct StagePlanner: Sendable {
             let teachesItself = [OnlineRFT.card.slug, PseudoLabels.card.slug, GRPO.card.slug].contains(plan.recipe)
             if teachesItself { plan.settings["gate.minimumImprovement"] = "0.0001" }
         }
-        if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation(seconds: plan.training)) { $1 } }
-        if choosesByValidation && plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
+        if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
+        if plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
 
     /// The settings by which greedy answers on the held-out rows choose a stage; a few rows could not prove its gain.
     private static let choice = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
 
-    /// The settings that halve an adapter's batches while the time allows fewer than 200 steps, down to two rows or 160 tokens.
+    /// The settings that halve an adapter's batches while the time allows fewer than 200 steps.
     ///
     /// Scripts/improving/README.md has the validation losses.
     private func smallerBatches(seconds: Double) -> [String: String] {
         guard defaults.settings["adapter.rank"] != nil, !isPlayed else { return [:] }
         var batch = defaults.batch
-        while batch > 2, Double(batch / 2) * costs.tokens >= 160, seconds < 200 * Double(batch) * costs.training { batch /= 2 }
+        while batch > smallestBatch, seconds < 200 * Double(batch) * costs.training { batch /= 2 }
         if batch == defaults.batch { return [:] }
         let steps = min(CountLimits.items, fineTuningSteps * defaults.batch / batch)
         return ["recipe.sequencesPerStep": "\(batch)", "recipe.steps": "\(steps)"]
     }
 
+    /// Two rows or 160 tokens, and at most half a batch if labels are continued.
+    private var smallestBatch: Int {
+        var batch = continues && kind == .labels ? defaults.batch / 2 : defaults.batch
+        // Improvements that were stored before stages were chosen by validation resume with their batches.
+        while choosesByValidation, batch > 2, Double(batch / 2) * costs.tokens >= 160 { batch /= 2 }
+        return batch
+    }
+
     /// The settings by which given answers continue a result, as measured by Scripts/bench-continuing.
-    private func continuation(seconds: Double) -> [String: String] {
+    private var continuation: [String: String] {
         var settings = Self.choice
         if isPlayed { return settings }
         // New rows get three fifths of the batches, but none is drawn more than twenty times as often as an old one.
         let weight = 20 * Double(given - rehearsed)
         settings["recipe.newShare"] = String(format: "%.2g", min(0.6, weight / (weight + Double(rehearsed))))
-        // A short training of labels gains from more steps on smaller batches.
-        let steps = seconds / (Double(defaults.batch) * costs.training)
-        if kind == .labels, defaults.settings["adapter.rank"] != nil, steps < 200 {
-            settings["recipe.sequencesPerStep"] = "\(defaults.batch / 2)"
-            settings["recipe.steps"] = "\(min(CountLimits.items, 2 * fineTuningSteps))"
-        }
         return settings
     }
 
