@@ -142,6 +142,8 @@ def json_fields(program: Program, page: str) -> Blocks:
         return "optional " * shape.is_optional + "".join(f"{container} of " for container in shape.containers) + element
 
     def section(owner: Declaration) -> str:
+        if bare := [key for key, field in fields(owner).items() if not field.meaning]:
+            raise UnreadableError(f"{owner.file}: add a doc comment to these JSON fields of {owner.name}: {', '.join(bare)}")
         rows = [[code(key), described(field.shape), field.meaning] for key, field in fields(owner).items()]
         parts = [
             f"### {owner.name}",

@@ -8,9 +8,13 @@ import TaskLibrary
 
 /// How well a base model judges: on held-out problems, its own responses by verdict or score, demonstrated actions step by step.
 struct JudgeFigures: Encodable, Sendable {
+    /// The kind of judgement: `yesNo`, `score` or `step`.
     let form: DemonstrationForm
+    /// The name of the task.
     let task: String
+    /// The level of the task.
     let level: Int
+    /// The number of judged responses or steps.
     let n: Int
     /// The share of right answers, the more probable one being taken; nil for scores.
     let accuracy: Double?

@@ -23,7 +23,9 @@ struct LineFigures: Encodable, Sendable {
 
     /// The figures of a group of solutions; shares have 95 % intervals (Wilson's).
     struct Group: Encodable, Sendable {
+        /// The name of the group: `all`, a length such as `3 lines`, or a task with its level.
         let solutions: String
+        /// The number of solutions.
         let n: Int
         /// The share of solutions for which the model names the first wrong line, or correctly finds none.
         let accuracy: Estimate

@@ -8,15 +8,21 @@ import Texts
 public struct ModelCard: Encodable, Sendable {
     /// The name of the model's folder.
     public let name: String
+    /// The command that trains this model again.
     let command: String
+    /// The architecture, training data and optimiser settings.
     let plan: PretrainingPlan
     /// The number of weights.
     public let parameters: Int
+    /// The number of cores that trained it.
     let cores: Int
+    /// The size of its vocabulary.
     let tokens: Int
+    /// The training time in minutes.
     let minutes: Double
     /// The accuracy on each level of each task.
     public let figures: [LevelFigures]
+    /// Its skill as a judge, for each kind of judgement, task and level that it was taught.
     let judging: [JudgeFigures]
     /// Nil if the plan teaches no checking of lines.
     let checking: LineFigures?

@@ -53,9 +53,13 @@ struct PretrainingPlan: Sendable, Codable {
 
     /// One task and level among the demonstrations.
     struct Share: Sendable, Codable {
+        /// The skill that the demonstrations show, such as answering or judging.
         let form: DemonstrationForm
+        /// The name of the task.
         let task: String
+        /// The level of the task.
         let level: Int
+        /// The frequency of these demonstrations, relative to the weights of the others.
         let weight: Int
 
         init(_ form: DemonstrationForm = .answer, task: String, level: Int, weight: Int) {

@@ -19,14 +19,18 @@ package struct StoredImprovement: Sendable {
     /// The result of the final test; nil until it is finished.
     package let result: ImprovementResult?
 
+    /// The id of the improvement.
     package var id: String { folder.id }
 
     /// An improvement in the JSON list of a store's improvements.
     package struct Entry: Encodable, Sendable {
+        /// The id by which commands name it.
         let id: String
+        /// Whether it is running, was interrupted, or has finished its final test.
         let state: RunState
         /// The model, as the user named it.
         let model: String
+        /// The seconds that it has spent.
         let seconds: Double
         /// The ids of its stages, the newest first; empty if it trained no language model.
         let runs: [String]
