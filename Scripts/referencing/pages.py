@@ -15,7 +15,9 @@ Blocks = dict[str, Callable[[], str]]
 
 # Environment variables that the program sets for its children, and does not read.
 OUTGOING_VARIABLES = {"AUTODIDACT_OPENENV_BRIDGE", "OPENAI_API_BASE"}
-VARIABLE = r'"((?:AUTODIDACT|HF|HUGGING\w*|OPENAI|TINKER|TRANSFORMERS|XDG)_[A-Z_]+|(?<=environment\[")[A-Z_]+)"'
+# A variable is a string literal that has a known prefix, is looked up in the environment, or is called a variable.
+PREFIX = r'(?="(?:AUTODIDACT|HF|HUGGING\w*|OPENAI|TINKER|TRANSFORMERS|XDG)_[A-Z])'
+VARIABLE = rf'(?:{PREFIX}|environment\[|\.variables\[|getenv\(|[vV]ariable(?::| =) (?="[A-Z]))"(\w+)"'
 ROWS_GUIDE = Path("docs/guides/rows.md")
 REQUEST_FILES = ("Serving/OpenAI/", "Serving/Use/")
 
@@ -52,9 +54,17 @@ def command_section(name: str, all_commands: dict[str, Any]) -> str:
     return "\n\n".join(filter(None, parts + [table([title, "Meaning"], rows) for title, rows in groups.items()]))
 
 
+def exit_codes() -> set[str]:
+    """Success, the constants of `Ending` and those named as exit codes, and any number with which a command exits directly."""
+    declared = find_all(r"static let \w+(?:: Int32)? = (\d+)", "AutodidactCLI/Process/Ending")
+    others = find_all(r"(?:ExitCode(?:: Int32)? = |\b(?:ExitCode|_?exit)\()(\d+)", "AutodidactCLI/", "Composition/")
+    return {"0", *(match[1] for match in declared + others)}
+
+
 def commands(program: Program, page: str) -> Blocks:
     variables = {match[1] for match in find_all(VARIABLE)} - OUTGOING_VARIABLES
     expect_same("environment variables", variables, listed(page, "Environment variables"))
+    expect_same("exit codes", exit_codes(), listed(page, "Exit codes"))
     return {"commands": lambda: "\n\n".join(command_section(name, program.commands) for name in program.commands)}
 
 
