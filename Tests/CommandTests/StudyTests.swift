@@ -45,6 +45,7 @@ extension CommandLineTests {
             try await Workplace.with { place in
                 let outcome = try await Program.run(["study", slug, "--quick", "--json"] + Self.models, in: place.folder)
                 #expect(outcome.code == 0, "\(outcome.errors)")
+                #expect(!outcome.errors.contains("mean@"), "\(outcome.errors)")
                 let record = try JSONDecoder().decode(StudyRecord.self, from: Data(outcome.output.utf8))
                 #expect(record.slug == slug && record.scale == .quick && record.seeds == 2)
                 let object = try #require(try json(outcome.output) as? [String: Any])
@@ -112,7 +113,9 @@ extension CommandLineTests {
                 let studies = try #require(try json(try await place.run("study", "--json").output) as? [[String: Any]])
                 #expect(studies.compactMap { $0["slug"] as? String } == Self.slugs)
                 #expect(studies.allSatisfy { ($0["criterion"] as? String)?.isEmpty == false })
-                #expect(try await place.run("study").output.contains("claim: "))
+                let listing = try await place.run("study").output
+                #expect(listing.contains("claim: "))
+                #expect(!listing.contains("mean@") && !listing.contains("pass@"))
             }
         }
 

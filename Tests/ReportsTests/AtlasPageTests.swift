@@ -156,6 +156,7 @@ struct AtlasPageTests {
     func text() throws {
         let text = studyText(try record(), color: .none)
         #expect(text.split(separator: "\n").dropFirst().first == "partly")
+        #expect(text.contains("accuracy") && !text.contains("mean@"))
         for words in ["41.0 %", "[38.0, 44.0]", "holds   gain (core): nft exceeds rft", "fails   cost"] { #expect(text.contains(words)) }
     }
 

@@ -27,6 +27,12 @@ struct PlainWordsTests {
         #expect(PlainWords.sentence(pair[0]) == pair[1])
     }
 
+    @Test("of a study name their measures plainly, and keep the levels of tasks")
+    func measures() {
+        #expect(PlainWords.measures(in: "mean@8 at level 3") == "accuracy at level 3")
+        #expect(PlainWords.measures(in: "raises pass@1 but loses pass@16") == "raises accuracy but loses success in 16 tries")
+    }
+
     @Test("have none of the technical terms that the gate records")
     func gate() throws {
         for record in try SampleRun.dossier(generations: 3, isFinished: false).generations {

@@ -129,7 +129,7 @@ struct StudyCommand: AsyncParsableCommand {
         case .cellFinished(let cell, let number, let total, let isReused):
             let value = cell.measurements[quantity.measurement].map { Figures.plain($0) } ?? "–"
             let time = isReused ? "kept from before" : Figures.seconds(cell.seconds)
-            return "\(slug) \(number)/\(total): \(cell.arm), seed \(cell.seed): \(quantity.measurement) \(value), "
+            return "\(slug) \(number)/\(total): \(cell.arm), seed \(cell.seed): \(PlainWords.measures(in: quantity.measurement)) \(value), "
                 + "\(Figures.count(Double(cell.tokens.sampled))) tokens, \(time)"
         case .generation, .loop: return nil
         }
@@ -171,7 +171,7 @@ struct StudyCommand: AsyncParsableCommand {
                 + (entry.smallestEffect.map { "\n  can show differences in \(entry.quantity) from about \(Figures.plain($0, digits: 2))" }
                     ?? "")
         }
-        try console.show(entries, text: text.joined(separator: "\n\n"))
+        try console.show(entries, text: PlainWords.measures(in: text.joined(separator: "\n\n")))
     }
 }
 

@@ -81,7 +81,8 @@ public struct StudyRequest: Sendable, Hashable, Codable {
 
     /// States the minimum detectable effect before the run, so that a null result is not taken for the absence of an effect.
     private func powerNote(on study: any Study, seeds: Int, earlier: StudyRecord?) -> String {
-        let (slug, measured) = (study.card.slug, study.card.quantity.measurement)
+        let slug = study.card.slug
+        let measured = PlainWords.measures(in: study.card.quantity.measurement)
         guard let effect = study.smallestEffect(seeds: seeds, earlier: earlier) else {
             return "\(slug): how small a difference it can show is known after its first run"
         }

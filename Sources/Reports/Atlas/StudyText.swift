@@ -18,9 +18,10 @@ public func studyText(_ record: StudyRecord, color: TerminalColor) -> String {
             : StyledText("quick form: every part works; too small for a verdict, intervals or checks", .strong),
         StyledText(),
     ]
+    // The title is reworded before the layout, since it sets the width of its column.
     let arms = table(
         columns: [
-            TextColumn(record.quantity.title), TextColumn("mean", isRightAligned: true),
+            TextColumn(PlainWords.measures(in: record.quantity.title)), TextColumn("mean", isRightAligned: true),
             TextColumn(record.isJudged ? "95 % interval" : ""), TextColumn("tokens per seed", isRightAligned: true),
             TextColumn("time per seed", isRightAligned: true),
         ],
@@ -46,7 +47,8 @@ public func studyText(_ record: StudyRecord, color: TerminalColor) -> String {
         clause.untestedBecause.map { StyledText("  untested ", .strong) + StyledText("\(clause.text) (\($0))") }
     }
     let judgement = checks.isEmpty ? [] : [StyledText()] + checks + untested
-    return (heading + arms + judgement).map { $0.rendered(color) }.joined(separator: "\n")
+    let text: String = (heading + arms + judgement).map { $0.rendered(color) }.joined(separator: "\n")
+    return PlainWords.measures(in: text)
 }
 
 extension StudyCheck {

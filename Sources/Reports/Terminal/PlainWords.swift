@@ -6,6 +6,12 @@ package enum PlainWords {
     /// The outcome of a test at the 5 % level; NaN shows no difference.
     package static func verdict(pValue: Double) -> String { verdict(isSignificant: pValue < 0.05) }
 
+    /// Replaces mean@k and pass@k in a study's text by nouns, and leaves the rest, which may quote a paper, as it is.
+    package static func measures(in text: String) -> String {
+        let plain = text.replacing(#/mean@(?:[0-9]+|k)|pass@1(?![0-9])/#, with: "accuracy")
+        return plain.replacing(#/pass@([0-9]+)/#) { match in "success in \(match.output.1) tries" }
+    }
+
     /// Rewords a recorded sentence, such as the reason of a decision or the finding of an alarm.
     ///
     /// Records hold these sentences as text, and not all of their figures as fields, so they cannot be composed anew.
