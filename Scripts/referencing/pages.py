@@ -227,4 +227,24 @@ def systems(program: Program, page: str) -> Blocks:
     return {"goals": goals}
 
 
-PAGES = {"commands": commands, "settings": settings, "metrics": metrics, "json": json_fields, "routes": routes, "systems": systems}
+def verifiers(program: Program, page: str) -> Blocks:
+    def rules(name: str, first: int = 1) -> Callable[[], str]:
+        """The doc comment of a type from the paragraph `first` on, counted from 0; the earlier ones are for developers."""
+        paragraphs = named(name).comment.strip().split("\n\n")[first:]
+        if not paragraphs:
+            raise UnreadableError(f"the doc comment of {name} states no rules; restore them, or remove its block")
+        return lambda: prose("\n\n".join(paragraphs))
+
+    whole = ["StatedText", "StatedChoice", "StatedNumber", "MathAnswer", "MathComparison", "Pattern", "JSONSchema"]
+    return {name: rules(name) for name in whole} | {name: rules(name, first=2) for name in ["MarkedAnswer", "ProseAnswer"]}
+
+
+PAGES = {
+    "commands": commands,
+    "settings": settings,
+    "metrics": metrics,
+    "json": json_fields,
+    "routes": routes,
+    "systems": systems,
+    "verifiers": verifiers,
+}
