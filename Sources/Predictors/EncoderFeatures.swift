@@ -36,8 +36,9 @@ struct EncoderFeatures: Sendable {
             return Tokens(sequences: read.map(\.input), isTruncated: read.contains(where: \.isTruncated))
         case .words, .passage:
             let windows = checkpoint.windows(over: example.words.map(\.text), question: example.texts.dropLast().first)
-            if input == .words { return Tokens(sequences: windows.inputs, positions: windows.positions.map(\.lowerBound)) }
-            return Tokens(sequences: windows.inputs, positions: [0, 0] + windows.positions.flatMap { [$0.lowerBound, $0.upperBound] })
+            var positions: [Int] = windows.positions.map(\.lowerBound)
+            if input == .passage { positions = [0, 0] + windows.positions.flatMap { [$0.lowerBound, $0.upperBound] } }
+            return Tokens(sequences: windows.inputs, positions: positions, isTruncated: windows.isTruncated)
         }
     }
 

@@ -50,10 +50,18 @@ package struct EncoderCheckpoint: Sendable {
 
     /// The tokens of any number of words, in overlapping windows that each begin with the question.
     ///
-    /// - Returns: The windows, and for each word the positions of its tokens in them, counted end to end.
-    package func windows(over words: [String], question: String?) -> (inputs: [BERT.Input], positions: [ClosedRange<Int>]) {
+    /// - Returns: The windows; for each word the positions of its tokens in them, counted end to end; and whether the question or a word
+    ///   was cut, because it exceeds a quarter of a window.
+    package func windows(over words: [String], question: String?) -> (
+        inputs: [BERT.Input], positions: [ClosedRange<Int>], isTruncated: Bool
+    ) {
         let context = min(configuration.architecture.positions, 512)
-        func tokens(of text: String) -> [Int32] { tokenizer.tokens(of: text, most: context / 4, lowercasing: configuration.lowercases).ids }
+        var isTruncated = false
+        func tokens(of text: String) -> [Int32] {
+            let read = tokenizer.tokens(of: text, most: context / 4, lowercasing: configuration.lowercases)
+            if read.isTruncated { isTruncated = true }
+            return read.ids
+        }
         let first = question.map(tokens)
         var ids: [Int32] = []
         var places: [Range<Int>] = []
@@ -79,6 +87,6 @@ package struct EncoderCheckpoint: Sendable {
             offset += window.input.ids.count
             start = end - 2 * margin
         } while positions.count < words.count
-        return (inputs, positions)
+        return (inputs, positions, isTruncated)
     }
 }
