@@ -49,7 +49,7 @@ struct AddedColumns {
 extension Predictor {
     /// The answer to each prompt that is not absent; equal prompts are answered once.
     func rowAnswers(to prompts: [AskedConversation?]) async throws -> [RowAnswer?] {
-        let texts: [String?] = prompts.map { $0?.transcript }
+        let texts: [String?] = prompts.map { prompt in prompt.map { codec.prompt(in: $0) } }
         let distinct: [String] = texts.compactMap { $0 }.uniqued()
         guard !distinct.isEmpty else { return prompts.map { _ in nil } }
         var answers: [String: RowAnswer] = [:]

@@ -36,7 +36,7 @@ package struct PredictorPolicy: ConstrainedPolicy {
         if let first = asked.turns.first, first.speaker == .system, sharedMessages.contains(first.text.withoutOuterSpace) {
             asked.turns.removeFirst()
         }
-        return encode(asked.transcript)
+        return encode(predictor.codec.prompt(in: asked))
     }
 
     package func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {

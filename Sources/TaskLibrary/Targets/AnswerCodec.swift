@@ -1,4 +1,4 @@
-import Autodidact
+package import Autodidact
 import Texts
 
 /// The conversion between a job's written answers and the targets of a task head; it holds no rows.
@@ -13,6 +13,8 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
 
     let form: Form
     private let layout: PromptLayout
+    /// Whether each row was one message, apart from a shared system message; nil if an earlier release did not record it.
+    private let hasSingleMessages: Bool?
 
     /// Infers the form from the answered rows; nil if no task head can give these answers.
     package init?(_ job: Job) {
@@ -22,6 +24,8 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         else { return nil }
         form = found.form
         layout = found.layout
+        let hasConversations = rows.contains { row in (row.conversation?.turns.count ?? 1) > 1 }
+        hasSingleMessages = !hasConversations && job.header.columns.isFlat != true
     }
 
     /// The task head that gives these answers.
@@ -42,6 +46,18 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         case .entities(let entities): entities.names
         case .passage: ["answer"]
         }
+    }
+
+    /// The part of a conversation that corresponds to the prompts of the rows.
+    ///
+    /// If those were single messages, system messages are left out. For entities, passages and pairs so are earlier turns, which would
+    /// shift offsets or be taken for one of the two texts.
+    package func prompt(in conversation: AskedConversation) -> String {
+        guard hasSingleMessages == true, let last = conversation.turns.last(where: { $0.speaker == .user }) else {
+            return conversation.transcript
+        }
+        if kind == .entities || layout != .whole { return last.text }
+        return AskedConversation(conversation.turns.filter { $0.speaker != .system }).transcript
     }
 
     /// An encoder's input: one text, the two of a pair, or question and passage.
@@ -147,6 +163,7 @@ extension AnswerCodec {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         form = try container.decode(Form.self, forKey: .form)
         layout = try container.decode(PromptLayout.self, forKey: .layout)
+        hasSingleMessages = try container.decodeIfPresent(Bool.self, forKey: .hasSingleMessages)
         guard isConsistent else {
             throw DecodingError.dataCorruptedError(forKey: .form, in: container, debugDescription: "the form of answers is inconsistent")
         }
