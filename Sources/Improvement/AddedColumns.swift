@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Predictors
 import TaskLibrary
 
@@ -39,7 +40,7 @@ struct AddedColumns {
         if marksTruncation { cells.append(("truncated", answer.map { String($0.isTruncated) }, true)) }
         if hasExpression { cells.append(("expression", answer?.expression, false)) }
         for (index, label) in labels.enumerated() {
-            cells.append(("probability_" + label, RowOutput.fourDecimals(answer?.probabilities?[index]), true))
+            cells.append((LabelProbabilities.field(of: label), RowOutput.fourDecimals(answer?.probabilities?[index]), true))
         }
         if marksMalformed { cells.append(("malformed", answer.map { String($0.isMalformed) }, true)) }
         return cells

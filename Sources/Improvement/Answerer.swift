@@ -82,14 +82,8 @@ struct Answerer {
         decoding = Decoding(space == .ranking ? .open : space, shape: source.card?.job.shape)
         columns.hasExpression = source.header.kind == .calculations
         columns.marksMalformed = source.card?.job.shape != nil || source.header.kind == .calculations
-        if case .labels(let labels) = space {
-            columns.labels = scoresLabels ? labels : []
-        } else {
-            columns.marksTruncation = true
-        }
-        if scoresLabels, columns.labels.isEmpty || !policy.capabilities.contains(.logprobs) {
-            throw BadInput("--probabilities: a language model needs logprobs and a job with one label for each row; leave it out")
-        }
+        columns.marksTruncation = space == .open || space == .ranking
+        if scoresLabels { columns.labels = try LabelProbabilities.labels(in: space, scoredBy: policy) }
         if let lostFile {
             notify(
                 "note: confidence stays empty, because the run's file '\(lostFile.shown)' has moved or changed; if its prompts ended in "
@@ -159,8 +153,8 @@ struct Answerer {
                 answer(policy.response(in: $1[0].tokens, to: $0), of: $1[0], logprob: $1[0].logprobs.sum)
             }
         }
-        if !columns.labels.isEmpty, !tokens_N.isEmpty {
-            let scored = try await Decoding.probabilities(of: columns.labels, after: tokens_N, by: policy)
+        if !columns.labels.isEmpty {
+            let scored = try await LabelProbabilities.values(of: columns.labels, for: questions, by: policy)
             for (index, probabilities) in scored.enumerated() { answers[index]?.probabilities = probabilities }
         }
         return prompts.map { prompt in prompt.flatMap { places[$0] }.flatMap { answers[$0] } }

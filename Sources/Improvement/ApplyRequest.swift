@@ -150,11 +150,9 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             of: file, header: (winner.header.columns, winner.header.kind), promptField: promptField, separator: separator,
             notify: environment.notify)
         let predictor = try winner.predictor(cores: environment.cores)
-        if addsProbabilities, predictor.codec.kind != .label, predictor.codec.kind != .labelSet {
-            throw BadInput("--probabilities is for labels and sets of labels, and '\(run.shown)' learned neither; leave it out")
-        }
+        let labels: [String] = try addsProbabilities ? LabelProbabilities.labels(of: predictor, named: run) : []
         var summary = try await write(
-            survey, adding: AddedColumns(labels: addsProbabilities ? predictor.codec.names : []), to: destination,
+            survey, adding: AddedColumns(labels: labels), to: destination,
             key: [survey.contentHash, predictor.identity, promptField ?? ""].joined(separator: " "),
             origin: (winner.runID ?? "", winner.improvement), notify: environment.notify
         ) { try await predictor.rowAnswers(to: $0) }

@@ -63,6 +63,7 @@ extension CommandLineTests {
                 let second = try #require(compared["compare"] as? [String: Any])
                 #expect(compared["winner"] as? String == winner)
                 #expect(second["winner"] == nil)
+                for name in [id, run] { try await Self.checkProbabilities(of: name, in: place) }
                 let exact = try await place.run("eval", "--model", "out", "--test", "new.csv", "--precision", "exact")
                 #expect(exact.code == 0 && exact.errors.contains("did not win") && !exact.output.contains(winner), "\(exact)")
                 try await Self.checkTravels(id, winner: winner, in: place)
@@ -93,6 +94,24 @@ extension CommandLineTests {
                     #expect(answer.contains(#""content":"blue""#), "\(answer)")
                 }
             }
+        }
+
+        /// `eval` lists the probabilities that `apply` writes.
+        private static func checkProbabilities(of name: String, in place: Workplace) async throws {
+            let evaluation = ["eval", "--model", name, "--test", "new.csv", "--probabilities"]
+            let refused = try await Program.run(evaluation, in: place.folder)
+            #expect(refused.code != 0 && refused.errors.contains("--responses"), "\(refused)")
+            let files = ["listed-\(name).jsonl", "applied-\(name).jsonl"]
+            _ = try await fields(evaluation + ["--responses", files[0]], in: place)
+            _ = try await fields(["apply", name, "new.csv", "--probabilities", "--output", files[1]], in: place)
+            var found: [[Double]] = []
+            for file in files {
+                let lines = try text(of: file, in: place).split(separator: "\n")
+                let red: [Double] = try lines.compactMap { (try json(String($0)) as? [String: Any])?["probability_red"] as? Double }
+                #expect(red.count == 4)
+                found.append(red.sorted())
+            }
+            for (listed, applied) in zip(found[0], found[1]) { #expect(abs(listed - applied) < 0.001) }
         }
 
         /// The archive and the export answer after the improvement is deleted.

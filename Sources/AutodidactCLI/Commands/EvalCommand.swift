@@ -71,6 +71,9 @@ struct EvalCommand: AsyncParsableCommand {
         help: ArgumentHelp("Write the model's greedy responses and their verdicts to a new file, as JSON lines.", valueName: "file"))
     var responses: String?
 
+    @Flag(help: "Add a field with the probability of each label to the lines of --responses.")
+    var probabilities = false
+
     @Option(help: ArgumentHelp("\(ConversationHelp.text).", valueName: "format"))
     var conversation = ConversationFormat.automatic
 
@@ -91,6 +94,7 @@ struct EvalCommand: AsyncParsableCommand {
         (request.conversation, request.uses8BitWeights, request.precision) = (conversation, precision.uses8BitWeights, precision.products)
         (request.settings, request.resumes, request.isUnconfined) = (elsewhere.assignments, resumption.resume, programs.isUnconfined)
         (request.guidance, request.notes, request.task.harness) = (guidance, notes, played.harness)
+        request.addsProbabilities = probabilities
         return request
     }
 

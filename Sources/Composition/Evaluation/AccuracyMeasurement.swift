@@ -18,18 +18,27 @@ package struct AccuracyMeasurement: Sendable {
     let notes: [String]
     /// The endpoint's error, if one ended the evaluation early.
     let failure: OpenAIError?
+    /// The labels whose probabilities are listed.
+    var labels: [String] = []
+    /// Their probabilities for each greedy response; empty if they were not computed.
+    var probabilities: [[Double]?] = []
 
     /// The notes as lines of text; nil if there are none.
     var note: String? { notes.isEmpty ? nil : notes.map { "note: " + $0 }.joined(separator: "\n") }
 
     /// The greedy responses as JSON lines in the `kto` format, with the verifier's feedback.
     var listing: String {
-        greedy.map { episode in
+        greedy.enumerated().map { index, episode -> String in
             let verdict = episode.verdict
             var row: [String: JSONNode] = ["prompt": .string(episode.problem.prompt), "completion": .string(episode.response)]
             row["label"] = verdict.reward == nil ? .null : .bool(verdict.isCorrect)
             if episode.transcript != nil { row["episode"] = .array(episode.policyTurns.map { .string($0.text ?? "") }) }
             if !verdict.feedback.isEmpty { row["feedback"] = .string(verdict.feedback) }
+            let values: [Double]? = probabilities.isEmpty ? nil : probabilities[index]
+            for (place, label) in labels.enumerated() {
+                let text: String? = RowOutput.fourDecimals(values?[place])
+                row[LabelProbabilities.field(of: label)] = text.map { JSONNode.number($0) } ?? JSONNode.null
+            }
             return JSONNode.object(row).text + "\n"
         }.joined()
     }

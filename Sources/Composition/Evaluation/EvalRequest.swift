@@ -50,6 +50,14 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public var resumes = false
     /// Whether programs that the model writes run without a sandbox.
     public var isUnconfined = false
+    /// Optional, so that the request of an earlier release decodes.
+    private var probabilities: Bool?
+
+    /// Whether each line of `responses` has each label's probability, in a field of its own.
+    public var addsProbabilities: Bool {
+        get { probabilities == true }
+        set { probabilities = newValue ? true : nil }
+    }
 
     /// A request; the other properties can be set afterwards.
     public init(model: String, task: TaskRequest = TaskRequest(), problems: Int? = nil, samplesPerProblem: Int? = nil) {
@@ -134,6 +142,10 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             if adapter == nil { throw BadInput("--guidance mixes an adapter with its base; name one with --adapter") }
             do { try GuidedPolicy.check(weight: guidance) } catch { throw BadInput(error.description) }
         }
+        if addsProbabilities {
+            if let option { throw BadInput("--probabilities would have no effect with \(option); leave one of them out") }
+            if responses == nil { throw BadInput("--probabilities adds fields to the file of --responses; name one") }
+        }
         guard let option else { return }
         if settings.contains(where: { SettingsChanges.key(of: $0).hasPrefix("attempts.") }) {
             throw BadInput("--attempts and \(option) both choose a way of answering; give one")
@@ -211,7 +223,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 settings: EvaluationSettings(
                     problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem,
                     temperature: usual.temperature),
-                maximumTokens: room, listing: listing, environment: environment)
+                maximumTokens: room, listing: listing, addsProbabilities: addsProbabilities, environment: environment)
             return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work, programs) }
         }
     }

@@ -21,6 +21,8 @@ struct PreparedEvaluation: Sendable {
     let maximumTokens: Int?
     /// The file for the greedy responses.
     let listing: URL?
+    /// Whether that file gets each label's probability.
+    let addsProbabilities: Bool
     let environment: RunEnvironment
 
     /// The policies as they answer; if the first has notes, both are decoded in the same way.
@@ -36,6 +38,7 @@ struct PreparedEvaluation: Sendable {
 
     /// Measures each policy in turn.
     func measurements() async throws -> [AccuracyMeasurement] {
+        let labels = try listedLabels()
         var (measurements, settings) = ([AccuracyMeasurement](), settings)
         for (policy, model) in zip(policies, models) {
             let measurement = try await measure(policy, as: model, on: measurements.isEmpty ? task : comparedTask, settings: settings)
@@ -44,6 +47,13 @@ struct PreparedEvaluation: Sendable {
             measurements.append(measurement)
             // Two models are compared on the same problems.
             settings.problems = measurement.result.outcomes.count
+        }
+        measurements[0].labels = labels
+        if !labels.isEmpty, measurements[0].failure == nil {
+            let questions: [Question] = measurements[0].greedy.map { $0.problem.question }
+            let work = LongWork("scoring labels", of: 0, isCountedBelow: false)
+            defer { work.end() }
+            measurements[0].probabilities = try await LabelProbabilities.values(of: labels, for: questions, by: models[0].policy)
         }
         return measurements
     }
@@ -73,6 +83,16 @@ struct PreparedEvaluation: Sendable {
             problems: problems.count,
             votedBy: task.file?.votedBy)
         return (outcome, end.failure)
+    }
+
+    /// The labels of the first policy if their probabilities are wanted; else none.
+    private func listedLabels() throws -> [String] {
+        guard addsProbabilities else { return [] }
+        let model = models[0]
+        if let predicting = model.policy as? PredictorPolicy {
+            return try LabelProbabilities.labels(of: predicting.predictor, named: model.name)
+        }
+        return try LabelProbabilities.labels(in: task.family.responseSpace, scoredBy: model.policy)
     }
 
     private func measure(_ measured: MeasuredPolicy, as model: AnsweringModel, on task: OpenedTask, settings: EvaluationSettings)

@@ -63,6 +63,7 @@ extension ServerOptions {
     mutating func follow(_ job: Job.Header, learns: Bool) {
         shape = learns ? job.shape?.generalised : job.shape
         grammar = shape?.grammar()
+        if !learns, case .labels(let known) = job.responseSpace { labels = known }
         guard job.kind == .calculations else { return }
         computed = { CalculationVerifier.response(for: $0) }
         shape = .number

@@ -54,7 +54,12 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
         _ plan: CompletionPlan, notebook: Notebook?, journal: (any UseJournal)?, by engine: Engine
     ) async throws -> StartedAnswer {
         guard let solver = plan.asked.solver, plan.asked.effort != .low || !plan.asked.isStreamed else {
-            return StartedAnswer(ticket: try engine.submit(plan.request))
+            let probabilities = try await labelProbabilities(for: plan, by: engine)
+            var started = StartedAnswer(ticket: try engine.submit(plan.request))
+            if let probabilities {
+                for sequence in 0..<plan.request.sequences { started.choiceMembers[sequence] = ["probabilities": probabilities] }
+            }
+            return started
         }
         while true {
             // One engine writes the whole answer, even if newer weights are promoted meanwhile.
@@ -70,6 +75,32 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
                 continue
             }
         }
+    }
+
+    /// Scores each of the plan's labels as the response to its conversation; nil if it has none.
+    private static func labelProbabilities(for plan: CompletionPlan, by engine: Engine) async throws -> JSONNode? {
+        if plan.scoredLabels.isEmpty { return nil }
+        var policy = EnginePolicy(engine.answering, name: plan.asked.model)
+        policy.cacheScopes = plan.request.cacheScopes
+        do {
+            let scored = try await Decoding.probabilities(of: plan.scoredLabels, after: plan.request.prompts, by: policy)
+            return JSONNode.probabilities(scored[0], of: plan.scoredLabels)
+        } catch EnginePolicyError.length(let tokens, let context) {
+            throw APIError.contextLength(
+                "the context has \(context) tokens, and the prompt with a label takes \(tokens); shorten it, or leave 'logprobs' out",
+                parameter: plan.asked.endpoint.promptName)
+        } catch GenerationRefusal.mark(let mark) {
+            throw APIError.unsupported("logprobs", "cannot score a label with the special token \(mark.shown); leave it out")
+        }
+    }
+}
+
+extension JSONNode {
+    /// An object with the probability of each label; the API limits `top_logprobs`, and a job may have more labels.
+    static func probabilities(_ values: [Double], of labels: [String]) -> JSONNode {
+        var all: [String: JSONNode] = [:]
+        for (label, probability) in zip(labels, values) { all[label] = JSONNode(number: String(probability)) }
+        return .object(all)
     }
 }
 

@@ -16,6 +16,8 @@ struct CompletionPlan: Sendable {
     var held: HeldText?
     /// The shape without which a response is marked as malformed; nil to mark none.
     var expectedShape: ResponseShape?
+    /// The labels whose probabilities each choice gets from an engine.
+    var scoredLabels: [String] = []
 
     /// - Parameter root: A fresh random number, which seeds the sampling if the request has no seed.
     /// - Throws: If a prompt is invalid, or leaves no room in the context for a completion.

@@ -76,10 +76,7 @@ package actor ServedPredictor {
         var members: [String: JSONNode] = ["input_truncated": .bool(prediction.isInputTruncated)]
         members["confidence"] = prediction.confidence.flatMap { JSONNode(number: String($0)) }
         guard hasLogprobs, !prediction.probabilities.isEmpty else { return members }
-        // The API limits `top_logprobs`, and a job may have more labels.
-        var all: [String: JSONNode] = [:]
-        for (label, probability) in zip(labels, prediction.probabilities) { all[label] = JSONNode(number: String(probability)) }
-        members["probabilities"] = .object(all)
+        members["probabilities"] = JSONNode.probabilities(prediction.probabilities, of: labels)
         return members
     }
 
