@@ -3,6 +3,13 @@ import Texts
 
 /// A comparison of a solver with plain sampling from the same model at equal token cost.
 public struct SolverMeasurement: Sendable {
+    /// A method's response to one problem.
+    package struct Response: Sendable, Hashable {
+        package let text: String
+        /// Whether it reached the token limit.
+        package let isTruncated: Bool
+    }
+
     /// The results of one method on all problems.
     public struct Way: Sendable, Hashable {
         /// The method's name.
@@ -13,8 +20,11 @@ public struct SolverMeasurement: Sendable {
         public let share_P: [Double?]
         /// [P], their mean score, 0…1, including partial credit; nil if none could be judged.
         public let score_P: [Double?]
+        /// [P], its first response to each problem; empty for an oracle.
+        package let response_P: [Response]
 
-        fileprivate init(_ name: String, tokens: Double, verdicts_P: [[Verdict]]) {
+        fileprivate init(_ name: String, tokens: Double, verdicts_P: [[Verdict]], response_P: [Response] = []) {
+            self.response_P = response_P
             (self.name, self.tokens) = (name, tokens)
             share_P = verdicts_P.map(successRate)
             score_P = verdicts_P.map { verdicts in
@@ -109,7 +119,7 @@ extension Evaluator {
         var work = MeasuredWork(self, policy: policy, total: problems.count * (2 * samples + 1))
         defer { work.end() }
         var (solutions, solver_P, samples_P, greedy_P) = ([Solution](), [[Verdict]](), [[Episode]](), [[Episode]]())
-        var (voters, offered_P) = (0, [[(response: String, verdict: Verdict)]]())
+        var (voters, offered_P) = (0, [[MeasuredWork.JudgedDraft]]())
         try await BlockwiseWork.forEach(of: problems.count, isGrowing: isGrowing, endingWhere: isEnd) { block in
             let asked = Array(problems[block])
             let (solved, verdicts) = try await work.solutions(
@@ -134,30 +144,36 @@ extension Evaluator {
         try work.finish()
 
         let count = Double(solutions.count)
-        func way(_ name: String, _ groups_P: [[Episode]], responses: Int = 1, verdicts: ([Episode]) -> [Verdict]) -> SolverMeasurement.Way {
-            SolverMeasurement.Way(
-                name, tokens: Double(groups_P.sampledTokens) / count / Double(responses), verdicts_P: groups_P.map(verdicts))
+        func way(_ name: String, _ groups_P: [[Episode]], responses: Int = 1, choose: ([Episode]) -> [Episode]) -> SolverMeasurement.Way {
+            let chosen_P: [[Episode]] = groups_P.map(choose)
+            let verdicts_P: [[Verdict]] = chosen_P.map { $0.map(\.verdict) }
+            let response_P = chosen_P.map { SolverMeasurement.Response(text: $0[0].response, isTruncated: $0[0].stopReason == .length) }
+            return SolverMeasurement.Way(
+                name, tokens: Double(groups_P.sampledTokens) / count / Double(responses), verdicts_P: verdicts_P, response_P: response_P)
         }
+        let solved_P = solutions.map { SolverMeasurement.Response(text: $0.response, isTruncated: $0.completion.stopReason == .length) }
         // The backend may have found out during the measurement that it cannot decode greedily.
         let isGreedy = policy.drawsGreedily && greedy_P.count >= solutions.count
         var measurement = SolverMeasurement(
             solver: SolverMeasurement.Way(
-                solver.name, tokens: Double(solutions.reduce(0) { $0 + $1.tokens }) / count, verdicts_P: solver_P),
-            sample: way("a plain response", samples_P, responses: voters) { $0.map(\.verdict) },
-            vote: way("majority of \(voters)", samples_P) { [elected(among: $0, key: key("tie")).verdict] },
+                solver.name, tokens: Double(solutions.reduce(0) { $0 + $1.tokens }) / count, verdicts_P: solver_P, response_P: solved_P),
+            sample: way("a plain response", samples_P, responses: voters) { $0 },
+            vote: way("majority of \(voters)", samples_P) { [elected(among: $0, key: key("tie"))] },
             voters: voters,
-            greedy: isGreedy ? way("the most probable response", Array(greedy_P.prefix(solutions.count))) { [$0[0].verdict] } : nil,
+            greedy: isGreedy ? way("the most probable response", Array(greedy_P.prefix(solutions.count))) { [$0[0]] } : nil,
             solutions: solutions)
         guard let most = offered_P.map(\.count).max(), most > 1 else { return measurement }
         let drafted = Double(solutions.flatMap(\.drafts).reduce(0) { $0 + $1.tokens }) / count
-        let majority_P = zip(offered_P, problems).map { offered, problem in
-            [
-                offered[
-                    elected(among: offered.map { family.answer(in: $0.response, to: problem.question) }, key: key("tie")(named: problem.id))
-                ].verdict
-            ]
+        var majority_P: [[Verdict]] = []
+        var elected_P: [SolverMeasurement.Response] = []
+        for (offered, problem) in zip(offered_P, problems) {
+            let answers: [String?] = offered.map { family.answer(in: $0.response, to: problem.question) }
+            let winner = offered[elected(among: answers, key: key("tie")(named: problem.id))]
+            majority_P.append([winner.verdict])
+            elected_P.append(SolverMeasurement.Response(text: winner.response, isTruncated: winner.tokens >= maximumTokens))
         }
-        measurement.majority = SolverMeasurement.Way("majority of the same \(most)", tokens: drafted, verdicts_P: majority_P)
+        measurement.majority = SolverMeasurement.Way(
+            "majority of the same \(most)", tokens: drafted, verdicts_P: majority_P, response_P: elected_P)
         measurement.ceiling = SolverMeasurement.Way(
             "pass@\(most), an oracle", tokens: drafted,
             verdicts_P: offered_P.map { [($0.first(where: \.verdict.isCorrect) ?? $0[0]).verdict] })
@@ -204,6 +220,8 @@ extension Evaluator {
 
 /// The sampling and judging of a measurement, which stops if too few responses can be judged.
 private struct MeasuredWork {
+    typealias JudgedDraft = (response: String, tokens: Int, verdict: Verdict)
+
     private let evaluator: Evaluator
     private let policy: any Policy
     private let watch: VerdictWatch
@@ -250,13 +268,13 @@ private struct MeasuredWork {
     }
 
     /// The responses that a solver wrote for each problem, with their verdicts.
-    mutating func drafts(of solutions: [Solution], to problems: [Problem]) async throws -> [[(response: String, verdict: Verdict)]] {
+    mutating func drafts(of solutions: [Solution], to problems: [Problem]) async throws -> [[JudgedDraft]] {
         let drafts_P = solutions.map { solution in
             solution.drafts.map { Solution(response: $0.response, completion: solution.completion, confidence: nil, tokens: 0, trace: []) }
         }
         var verdicts = try await verdicts(
             on: drafts_P.flatMap(\.self), of: zip(problems, drafts_P).flatMap { Array(repeating: $0, count: $1.count) })[...]
-        return drafts_P.map { $0.map { ($0.response, verdicts.removeFirst()) } }
+        return solutions.map { $0.drafts.map { ($0.response, $0.tokens, verdicts.removeFirst()) } }
     }
 
     private mutating func verdicts(on solutions: [Solution], of problems: [Problem]) async throws -> [Verdict] {

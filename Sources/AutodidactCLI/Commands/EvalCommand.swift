@@ -203,7 +203,9 @@ extension EffortOutcome {
             TextColumn(counted(n, "held-out problem")), TextColumn("right", isRightAligned: true), TextColumn(""),
             TextColumn("tokens", isRightAligned: true), TextColumn("\(name) against it"),
         ]
-        let ways = table(columns: columns, rows: [cells(name, accuracy, tokens)] + rivals, color: color)
+        var tables: [String] = [table(columns: columns, rows: [cells(name, accuracy, tokens)] + rivals, color: color)]
+        if let measures = measuresText(of: name, color: color) { tables.insert(measures, at: primaryMeasure == nil ? 1 : 0) }
+        let ways: String = tables.joined(separator: "\n\n")
         // Half of fewer answers calibrate nothing.
         let note = calibration.flatMap { $0.answers < 20 ? nil : $0 }.map { errors in
             "\n\nIts confidence is off by \(Figures.fixed(errors.raw * 100, 1)) points on average, and by "
@@ -214,5 +216,21 @@ extension EffortOutcome {
         }
         let chosen = named.map { "solver \($0.slug)" } ?? "effort \(effort.rawValue)"
         return "\(shortName(model)) on \(task), \(chosen): \(solver)\n\n" + ways + (note ?? "") + (prepared ?? "")
+    }
+
+    /// The table of the job's first measure; nil if it has none.
+    private func measuresText(of name: String, color: TerminalColor) -> String? {
+        guard let own = jobMeasures?.first else { return nil }
+        var rows: [[String]] = [[name, own.text, own.intervalText ?? ""]]
+        for rival in rivals {
+            guard let value = rival.jobMeasures?.first, let difference = value.differenceText, let pValue = value.pValue else { continue }
+            let lead = "\(difference), \(PlainWords.verdict(pValue: pValue))"
+            rows.append([PlainWords.sentence(rival.name), value.text, value.intervalText ?? "", lead])
+        }
+        let columns = [
+            TextColumn(counted(n, "held-out problem")), TextColumn(own.name, isRightAligned: true), TextColumn(""),
+            TextColumn("\(name) against it"),
+        ]
+        return table(columns: columns, rows: rows, color: color)
     }
 }

@@ -132,7 +132,10 @@ extension TaskExamination {
                 "\(share(accuracy.meanAtK)) of samples, \(accuracy.hasGreedy ? "\(share(accuracy.greedy)) of greedy responses, " : "")on "
                     + counted(accuracy.n, "held-out problem"),
             ])
-            for measure in accuracy.jobMeasures ?? [] { rows.append([measure.name, "\(measure.text) for greedy responses"]) }
+            let measures: [MeasuredValue] = accuracy.jobMeasures ?? []
+            let measured: [[String]] = measures.map { [$0.name, "\($0.text) \($0.intervalText ?? "") for greedy responses"] }
+            let place: Int = primaryMeasure == nil ? rows.count : rows.count - 1
+            rows.insert(contentsOf: measured, at: place)
         }
         rows.append(["improve", PlainWords.sentence(job)])
         rows.append(["faults", faultCount])

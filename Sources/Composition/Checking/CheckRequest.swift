@@ -75,7 +75,8 @@ public struct CheckRequest: Sendable, Hashable, Codable {
                 if let resolved, let problems, examination.refusal == nil {
                     let measured =
                         if let local { local } else { try await MeasuredPolicy(resolved, options, settings: backend, host: programs) }
-                    examination.add(try await accuracy(of: measured, on: opened, problems: problems, keeping: answers, in: environment))
+                    let result = try await accuracy(of: measured, on: opened, problems: problems, keeping: answers, in: environment)
+                    examination.add(result, on: opened)
                 }
                 return examination
             }

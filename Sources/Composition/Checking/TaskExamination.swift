@@ -86,6 +86,8 @@ public struct TaskExamination: Sendable, Encodable {
     public let note: String?
     /// The model's accuracy on held-out problems; nil if it was not requested, or a run would refuse the file.
     public private(set) var accuracy: EvalResultJSON?
+    /// The key of the measure in `accuracy.jobMeasures` by which the job is judged; nil if that is accuracy, or no model was measured.
+    public private(set) var primaryMeasure: String?
     /// A remedy if the model solved nothing.
     public private(set) var advice: String?
     /// The judge's ranking accuracy; nil if no model judges, a run would refuse the file, or the rows have no answers.
@@ -216,8 +218,9 @@ public struct TaskExamination: Sendable, Encodable {
     }
 
     /// Adds a model's measured accuracy.
-    mutating func add(_ accuracy: EvalResultJSON) {
+    mutating func add(_ accuracy: EvalResultJSON, on task: OpenedTask) {
         self.accuracy = accuracy
+        if let rows = task.rows as? JobTask { primaryMeasure = JobMeasure.primary(for: rows.job.header)?.key }
         // A text earns partial credit, and hardly ever equals its reference.
         let canLearn = accuracy.meanAtK.value > 0 || verifier == JobKind.text.verifier
         advice = canLearn ? nil : Advice.nothingToLearnFrom(verifier: verifier, accepts: acceptedAnswers > 0)

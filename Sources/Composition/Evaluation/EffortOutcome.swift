@@ -1,6 +1,8 @@
 public import Autodidact
 public import Reports
+import TaskLibrary
 public import Tensors
+import Texts
 
 /// The accuracy of a test-time strategy, beside plain sampling of the same model with as many tokens.
 public struct EffortOutcome: Sendable, Encodable {
@@ -40,13 +42,17 @@ public struct EffortOutcome: Sendable, Encodable {
     public let precision: Precision?
     /// The arithmetic of its matrix products; nil for a remote model.
     public let arithmetic: Arithmetic?
+    /// The measures of a recognised job on the solver's responses, such as chrF; nil if it has none.
+    public let jobMeasures: [MeasuredValue]?
+    /// The key of the measure by which the job is judged; nil if that is accuracy.
+    public let primaryMeasure: String?
     /// The problems that were requested, including the skipped ones.
     let problems: Int
 
     private enum CodingKeys: CodingKey {
         case model, task, effort, named, solver, n, accuracy, tokens, sample, vote, greedy, majority, ceiling, calibration, leftOut,
             votedBy, precision,
-            arithmetic
+            arithmetic, jobMeasures, primaryMeasure
     }
 
     /// All baselines that were measured, in the order in which they are printed.
@@ -76,8 +82,11 @@ public struct EffortOutcome: Sendable, Encodable {
         public let difference: RunResultJSON.Difference
         /// The p-value of that difference.
         public let pValue: Double
+        /// The job's measures on one response to each problem, with the solver's lead; nil if it has none, and for pass@n.
+        public let jobMeasures: [MeasuredValue]?
 
-        init(_ way: SolverMeasurement.Way, behind measurement: SolverMeasurement) throws(ComparisonError) {
+        init(_ way: SolverMeasurement.Way, behind measurement: SolverMeasurement, jobMeasures: [MeasuredValue]?) throws(ComparisonError) {
+            self.jobMeasures = jobMeasures
             let comparison = try measurement.comparison(with: way)
             (name, accuracy, tokens) = (way.name, way.accuracy, way.tokens)
             n = way.share_P.count { $0 != nil }
@@ -87,8 +96,7 @@ public struct EffortOutcome: Sendable, Encodable {
 
     init(
         _ measurement: SolverMeasurement, of effort: Effort, named: Named? = nil, model: any Policy, name: String, task: String,
-        problems: Int,
-        votedBy: String?
+        problems: [Problem], job: Job.Header?, votedBy: String?
     ) throws(ComparisonError) {
         let solver = measurement.solver
         (self.model, self.task, self.effort, self.solver) = (name, task, effort, solver.name)
@@ -96,12 +104,33 @@ public struct EffortOutcome: Sendable, Encodable {
         let computed = PrecisionInForce(of: model)
         (precision, arithmetic) = (computed?.precision, computed?.arithmetic)
         (n, accuracy, tokens) = (solver.share_P.count { $0 != nil }, solver.accuracy, solver.tokens)
-        func rival(_ way: SolverMeasurement.Way) throws(ComparisonError) -> Rival { try Rival(way, behind: measurement) }
+        jobMeasures = solver.measures(of: job, on: problems)
+        primaryMeasure = job.flatMap { JobMeasure.primary(for: $0) }?.key
+        func rival(_ way: SolverMeasurement.Way) throws(ComparisonError) -> Rival {
+            try Rival(way, behind: measurement, jobMeasures: way.measures(of: job, on: problems, improved: measurement.solver))
+        }
         sample = try rival(measurement.sample)
         (vote, greedy) = (try rival(measurement.vote), try measurement.greedy.map(rival))
         (majority, ceiling) = (try measurement.majority.map(rival), try measurement.ceiling.map(rival))
         calibration = Calibration.errors(of: measurement.certainty)
-        let left = problems - measurement.solutions.count
-        (leftOut, self.problems, self.votedBy) = (left > 0 ? left : nil, problems, votedBy)
+        let left = problems.count - measurement.solutions.count
+        (leftOut, self.problems, self.votedBy) = (left > 0 ? left : nil, problems.count, votedBy)
+    }
+}
+
+extension SolverMeasurement.Way {
+    /// A job's measures on the responses as `apply` writes them; nil without measures or responses.
+    fileprivate func measures(of job: Job.Header?, on problems: [Problem], improved: SolverMeasurement.Way? = nil) -> [MeasuredValue]? {
+        guard let job, !response_P.isEmpty else { return nil }
+        func rows(of way: SolverMeasurement.Way, for measure: JobMeasure) -> [[Double]] {
+            zip(way.response_P, problems).map { response, problem -> [Double] in
+                let closed: String? = response.isTruncated ? job.shape?.closing(response.text.withoutOuterSpace) : nil
+                return measure.statistics(of: closed ?? response.text, reference: problem.reference, prompt: problem.prompt)
+            }
+        }
+        let values: [MeasuredValue] = JobMeasure.all(for: job).map { measure in
+            measure.measured(rows: rows(of: self, for: measure), improved: improved.map { rows(of: $0, for: measure) })
+        }
+        return values.isEmpty ? nil : values
     }
 }

@@ -3,6 +3,7 @@ import Foundation
 import Remote
 import Reports
 import Systems
+import TaskLibrary
 import Texts
 
 /// An evaluation whose task and models are open.
@@ -80,8 +81,7 @@ struct PreparedEvaluation: Sendable {
         }
         let outcome = try EffortOutcome(
             measurement, of: way.effort, named: way.named, model: measured.policy, name: model.name, task: family.card.slug,
-            problems: problems.count,
-            votedBy: task.file?.votedBy)
+            problems: problems, job: (family as? JobTask)?.job.header, votedBy: task.file?.votedBy)
         return (outcome, end.failure)
     }
 
