@@ -21,7 +21,7 @@ package struct ServerOptions: Sendable {
     package var shape: ResponseShape?
     /// Returns the value that is sent in place of such a response, if it has one; nil to send the model's text.
     package var computed: (@Sendable (String) -> String?)?
-    /// The labels whose probabilities accompany such a response of an engine, if the request asks for logprobs.
+    /// The labels whose probabilities accompany such a response of an engine, if the request asks for them.
     package var labels: [String] = []
     /// The adapters that requests may choose; nil for none.
     package var adapters: ServedAdapters?

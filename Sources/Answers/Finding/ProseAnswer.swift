@@ -2,7 +2,7 @@
 ///
 /// Each verifier finds its candidates (numbers, letters, the row's words) in a file of its own. The same rules apply to all of them:
 ///
-/// 1. A candidate counts only if it is asserted: not asked, supposed, negated or withdrawn (`Passage`).
+/// 1. A candidate counts only if it is asserted: not asked, supposed, negated or withdrawn.
 /// 2. A candidate in a reason, check or explanation counts only if there is no other.
 /// 3. Candidates that are joined by `or`, `and` or commas are a list and state no answer.
 /// 4. Words and numbers that repeat the question are not an answer.

@@ -132,6 +132,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let root = entropy()
         let notes = asked.conversation.flatMap { options.notes?.edition(for: Inquiry($0).asker.application) }
         var plan = try source.plan(asked, notebook: notes?.notebook, root: root)
+        try source.checkProbabilities(for: asked, labels: options.labels)
         let journaled: JournaledRequest? =
             if let journal { try await JournaledRequest(asked, journal: journal, engine: source.engine, notes: notes) } else { nil }
         let started: StartedAnswer

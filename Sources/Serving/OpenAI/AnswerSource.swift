@@ -21,6 +21,16 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
         return try CompletionPlan(asked, for: engine, notebook: notebook, root: root)
     }
 
+    /// Refuses a request for the probabilities of labels that a language model cannot score.
+    func checkProbabilities(for asked: CompletionRequest, labels: [String]) throws(APIError) {
+        guard asked.returnsProbabilities else { return }
+        if case .predictor = self { return }
+        guard engine != nil, !labels.isEmpty else { throw .noLabels }
+        guard asked.solver == nil, asked.tools == nil, asked.format == .text else {
+            throw .unsupported("probabilities", "cannot be given with tools, a response format or a reasoning effort; leave one out")
+        }
+    }
+
     /// Starts an answer: directly, or with the request's solver.
     func answer(_ plan: CompletionPlan, notebook: Notebook?, journal: (any UseJournal)?) async throws(APIError) -> StartedAnswer {
         do {
@@ -87,11 +97,17 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
             return JSONNode.probabilities(scored[0], of: plan.scoredLabels)
         } catch EnginePolicyError.length(let tokens, let context) {
             throw APIError.contextLength(
-                "the context has \(context) tokens, and the prompt with a label takes \(tokens); shorten it, or leave 'logprobs' out",
+                "the context has \(context) tokens, and the prompt with a label takes \(tokens); shorten it, or leave 'probabilities' out",
                 parameter: plan.asked.endpoint.promptName)
         } catch GenerationRefusal.mark(let mark) {
-            throw APIError.unsupported("logprobs", "cannot score a label with the special token \(mark.shown); leave it out")
+            throw APIError.unsupported("probabilities", "cannot score a label with the special token \(mark.shown); leave it out")
         }
+    }
+}
+
+extension APIError {
+    static var noLabels: APIError {
+        .unsupported("probabilities", "needs a local model of labels, served without --learn or named adapters; leave it out")
     }
 }
 

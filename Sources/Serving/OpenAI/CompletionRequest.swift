@@ -31,6 +31,8 @@ import Texts
 /// - Field `logprobs`: For completions: 0 to 20 alternatives; with `echo` also for the prompt, except its first token, and `max_tokens` may
 ///   then be 0. For chat: true or false.
 /// - Field `top_logprobs`: For chat with `logprobs`: 0 to 20 alternatives.
+/// - Field `probabilities`: For chat with a model that `improve` taught labels: each choice gets the probability of every label. A language
+///   model reads the prompt once more for each label.
 /// - Field `echo`: For completions: the answer begins with the prompt.
 /// - Field `stream`: Server-sent events, which end in `data: [DONE]` except for responses. A model that takes back text sends its answer in
 ///   one piece.
@@ -92,6 +94,8 @@ struct CompletionRequest: Sendable, Hashable {
     var stops: [String] = []
     /// How many of the most probable tokens are returned at each position; nil if logprobs are not requested.
     var alternatives: Int?
+    /// Whether each choice gets the probability of every label.
+    var returnsProbabilities = false
     /// Whether an answer begins with its prompt.
     var echoes = false
     /// Whether the response includes token ids.
@@ -228,6 +232,7 @@ extension CompletionRequest {
             throw .invalid("'top_logprobs' needs 'logprobs' to be true", parameter: "top_logprobs", code: "invalid_value")
         }
         alternatives = wantsLogprobs ? top ?? 0 : nil
+        returnsProbabilities = try fields.flag("probabilities") ?? false
         try readEffort(&fields)
     }
 

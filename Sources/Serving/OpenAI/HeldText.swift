@@ -72,7 +72,7 @@ extension CompletionPlan {
         guard asked.conversation != nil, asked.tools == nil, asked.format == .text else { return self }
         var plan = self
         plan.expectedShape = options.shape
-        if asked.alternatives != nil { plan.scoredLabels = options.labels }
+        if asked.returnsProbabilities { plan.scoredLabels = options.labels }
         if let grammar = options.grammar, !options.retracts, engine?.takesConstraints == true {
             plan.request.constraint = TextConstraint(grammar)
         }

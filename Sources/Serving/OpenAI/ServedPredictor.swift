@@ -49,6 +49,8 @@ package actor ServedPredictor {
     func answer(_ plan: CompletionPlan) async throws -> StartedAnswer {
         let asked = plan.asked
         let found = try await predictions(for: asked.prompts.compactMap(\.asConversation))
+        if asked.returnsProbabilities, found.contains(where: \.probabilities.isEmpty) { throw APIError.noLabels }
+        let listsLabels = asked.returnsProbabilities || asked.alternatives != nil
         let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self)
         var started = StartedAnswer(ticket: GenerationTicket(events: events) {})
         started.vocabulary = labels + found.map(\.response)
@@ -65,17 +67,17 @@ package actor ServedPredictor {
                 let sequence = index * asked.samples + sample
                 continuation.yield(.token(sequence: sequence, token, text: ""))
                 continuation.yield(.end(sequence: sequence, scanner.hasStopped ? .stopString : .endOfText, text: text))
-                started.choiceMembers[sequence] = members(of: prediction, hasLogprobs: asked.alternatives != nil)
+                started.choiceMembers[sequence] = members(of: prediction, withProbabilities: listsLabels)
             }
         }
         continuation.finish()
         return started
     }
 
-    private func members(of prediction: ServedPrediction, hasLogprobs: Bool) -> [String: JSONNode] {
+    private func members(of prediction: ServedPrediction, withProbabilities: Bool) -> [String: JSONNode] {
         var members: [String: JSONNode] = ["input_truncated": .bool(prediction.isInputTruncated)]
         members["confidence"] = prediction.confidence.flatMap { JSONNode(number: String($0)) }
-        guard hasLogprobs, !prediction.probabilities.isEmpty else { return members }
+        guard withProbabilities, !prediction.probabilities.isEmpty else { return members }
         members["probabilities"] = JSONNode.probabilities(prediction.probabilities, of: labels)
         return members
     }

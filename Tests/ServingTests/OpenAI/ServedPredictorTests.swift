@@ -31,19 +31,21 @@ struct ServedPredictorTests {
         #expect(choice.at("input_truncated") == .bool(true))
     }
 
-    @Test("a language model gives the probabilities of its job's labels too, if logprobs are requested")
+    @Test("a language model gives the probabilities of its job's labels too, if they are requested")
     func languageModel() async throws {
         var options = ServerOptions()
         options.labels = ["hot", "tepid"]
         // Each byte has the logprob -0.25, so the odds are exp(0.5) to 1.
-        let whole = try await chat(#""logprobs": true, "n": 2"#, by: nil, options: options).json
+        let whole = try await chat(#""probabilities": true, "n": 2"#, by: nil, options: options).json
         #expect(whole.at("choices", "1", "probabilities", "hot")?.text.hasPrefix("0.62245") == true)
-        let events = try await chat(#""logprobs": true, "stream": true"#, by: nil, options: options).events
+        let events = try await chat(#""probabilities": true, "stream": true"#, by: nil, options: options).events
         #expect(events.last?.at("choices", "0", "probabilities", "tepid")?.text.hasPrefix("0.37754") == true)
-        let plain = try await chat(#""n": 1"#, by: nil, options: options)
+        let plain = try await chat(#""logprobs": true"#, by: nil, options: options)
         #expect(plain.status == 200 && !plain.text.contains("probabilities"))
+        let unlabelled = try await chat(#""probabilities": true"#, by: nil, options: ServerOptions())
+        #expect(unlabelled.status == 400 && unlabelled.text.contains("model of labels"))
         options.labels.append(String(repeating: "x", count: 60))
-        let overlong = try await chat(#""logprobs": true"#, by: nil, options: options)
+        let overlong = try await chat(#""probabilities": true"#, by: nil, options: options)
         #expect(overlong.status == 400 && overlong.text.contains("with a label"))
     }
 

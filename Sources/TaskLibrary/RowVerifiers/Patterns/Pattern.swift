@@ -1,9 +1,9 @@
 /// A regular expression that is matched in time linear in the length of any text.
 ///
-/// Read are characters, `.`, sets such as `[^a-f\d]`, `\d \w \s` and their complements (`\d` and `\w` ASCII, `\s` Unicode), `\b \B`,
+/// It may use characters, `.`, sets such as `[^a-f\d]`, `\d \w \s` and their complements (`\d` and `\w` ASCII, `\s` Unicode), `\b \B`,
 /// `^ $ \A \z`, alternatives, groups, the repetitions `* + ? {m} {m,} {m,n}`, escapes, and the flags `(?i)`, `(?m)`, `(?s)` at the start.
-/// Groups capture nothing, and a lazy repetition is one like others: neither changes whether a text matches. Backreferences, assertions
-/// that look around, and possessive or atomic parts are refused: no automaton has them.
+/// Groups capture nothing, and a lazy repetition acts like a greedy one: neither changes whether a text matches. Backreferences,
+/// lookarounds, and possessive or atomic parts are refused: no automaton has them.
 ///
 /// A pattern is compiled to an automaton whose states are followed all at once, character by character (Thompson, CACM 11(6), 1968), so the
 /// work is at most characters × states, and the states are bounded: backtracking, which needs exponential time for `(a+)+b`, cannot happen.

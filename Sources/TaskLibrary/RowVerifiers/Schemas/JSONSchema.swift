@@ -2,10 +2,10 @@ import Texts
 
 /// A schema for JSON values: a subset of JSON Schema, draft 2020-12.
 ///
-/// Read are `type`, `enum`, `const`; `properties`, `required`, `additionalProperties`, `minProperties`, `maxProperties`; `items`,
+/// It may use `type`, `enum`, `const`; `properties`, `required`, `additionalProperties`, `minProperties`, `maxProperties`; `items`,
 /// `prefixItems`, `minItems`, `maxItems`, `uniqueItems`; `minimum`, `maximum`, `exclusiveMinimum`, `exclusiveMaximum`, `multipleOf`;
 /// `minLength`, `maxLength`, `pattern` (as `Pattern` reads it, found anywhere); `anyOf`, `allOf`, `oneOf`, `not`; `$defs` with `$ref` to
-/// them, or to `#`. `$schema`, `$comment`, `title`, `description`, `default`, `examples`, `deprecated` say nothing of a value. Any other
+/// them, or to `#`. `$schema`, `$comment`, `title`, `description`, `default`, `examples`, `deprecated` are ignored. Any other
 /// keyword is refused: ignoring it would accept values that its author meant to forbid. Numbers are compared exactly.
 struct JSONSchema: Sendable {
     let root: SchemaNode
