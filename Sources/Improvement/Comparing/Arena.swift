@@ -141,7 +141,7 @@ struct Arena {
         var limit = UnscorableLimit()
         try limit.count(episodes)
         try limit.finishEvaluation()
-        let measured = statistics(of: episodes.map(\.response), to: rows)
+        let measured = measure?.statistics(ofEpisodes: episodes)
         return TestAnswers(episodes.map(\.verdict), tokens: episodes.reduce(0) { $0 + $1.sampledTokens }, statistics: measured)
     }
 

@@ -12,8 +12,6 @@ extension JobTask: CorpusScoredTask {
 }
 
 extension JobMeasure {
-    /// The statistics of each episode's response.
-    package func statistics(ofEpisodes episodes: [Episode]) -> [[Double]] {
-        episodes.map { statistics(of: $0.response, reference: $0.problem.reference, prompt: $0.problem.prompt) }
-    }
+    /// The statistics of each episode's response as `apply` writes it.
+    package func statistics(ofEpisodes episodes: [Episode]) -> [[Double]] { episodes.map { statistics(ofApplied: $0) } }
 }

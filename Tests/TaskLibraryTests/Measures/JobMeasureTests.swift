@@ -119,4 +119,15 @@ struct JobMeasureTests {
         #expect(measure.comparison(of: before, with: before).pValue == 1)
         #expect(measure.estimate(of: [[1], [1]]).low < 0.2)
     }
+
+    @Test("a list that was cut off keeps its finished items, in validation as in the test")
+    func cutList() throws {
+        var job = AnswerCodecTests.job(.labelSets, [#"["a", "b", "c"]"#])
+        job.header.shape = ResponseShape(job)
+        let measure = try #require(JobMeasure.primary(for: job.header))
+        let episode = Episode(
+            problem: job.problem(of: job.rows[0]), turns: [], response: #"["a", "b"#, stopReason: .length, verdict: .wrong("cut"),
+            origin: EpisodeOrigin(weightsHash: "", key: 0, member: 0))
+        #expect(isClose(measure.value(of: measure.statistics(ofEpisodes: [episode])), 0.5))
+    }
 }
