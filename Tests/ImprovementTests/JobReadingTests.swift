@@ -165,4 +165,24 @@ struct JobReadingTests {
         #expect(prepared.job.header.labels == ["k0", "k1"] && prepared.job.header.codec?.names == ["k0", "k1"])
         #expect(prepared.notes.contains { $0.hasSuffix("'k1.' is 'k1'") })
     }
+
+    @Test("vectors of two flags differ by position", arguments: ["labels", "output"], [true, false])
+    func vectors(column: String, namesKind: Bool) async throws {
+        let cells = ["[0, 1]", "[1, 0]"]
+        let rows: [String] = (0..<60).map { #"{"text":"m\#($0)","\#(column)":\#(cells[$0 % 2])}"# }
+        let job = try await scratch.job("rows.jsonl", rows) { $0.kind = namesKind ? JobKind.labelSets : nil }.job
+        let kind: JobKind = namesKind || column == "labels" ? .labelSets : .objects
+        let codec = try #require(job.header.codec)
+        #expect(job.header.kind == kind)
+        #expect(job.rows[0].reference != job.rows[1].reference)
+        #expect(codec.target(of: job.rows[0]) == Target.labels([1]))
+    }
+
+    @Test("among lists of other lengths, 0 and 1 are the ids of labels")
+    func labelIDs() async throws {
+        let cells = ["[0, 1]", "[1, 0]", "[2]"]
+        let rows: [String] = (0..<60).map { #"{"text":"m\#($0)","labels":\#(cells[$0 % 3])}"# }
+        let job = try await scratch.job("rows.jsonl", rows).job
+        #expect(job.rows[0].reference == job.rows[1].reference)
+    }
 }

@@ -102,7 +102,9 @@ package struct PreparedJob: Sendable {
         let earlier = Dictionary(reading.rehearsed.map { ($0.prompt, $0) }) { first, _ in first }
         var corrected = 0
         for (index, row) in job.rows.enumerated() {
-            let isChanged = earlier[row.prompt].map { $0.reference != row.reference } ?? false
+            var isChanged = earlier[row.prompt].map { $0.reference != row.reference } ?? false
+            // A stored job may have a vector's reference in the form of `label-set/1`.
+            if job.header.kind == .labelSets, let response = row.response, earlier[row.prompt]?.response == response { isChanged = false }
             if isChanged && earlier[row.prompt]?.reference != nil { corrected += 1 }
             job.rows[index].isOld = isChanged || reading.known.split(of: job.problem(of: row).question) == nil ? nil : true
         }

@@ -80,6 +80,10 @@ struct AnswerSurvey {
     /// A remark on the other way in which the answers of a recognised kind could be read; nil if there is none.
     func otherReading(than kind: JobKind) -> String? {
         switch kind {
+        case .labels where areVectors, .shortAnswers where areVectors, .objects where areVectors:
+            return "an answer is right only as a whole; if it has 0 or 1 for each label, add --kind label-sets"
+        case .labelSets where areVectors:
+            return "each answer has 0 or 1 for each label; if it is right only as a whole, add --kind objects"
         case .labels:
             let labels = Set(sample.map { LabelVerifier.key($0.text) })
             if labels.contains("o"), sample.contains(where: { $0.text.hasPrefix("B-") || $0.text.hasPrefix("I-") }) {
@@ -191,7 +195,7 @@ struct AnswerSurvey {
     /// Whether questions on passages have answers that short answers cannot state: none at all, or spans with their offsets.
     private var needsPassageVerifier: Bool {
         guard ["answer", "answers"].contains(column), shareOfRows({ $0.row.passage != nil }) > 0.9 else { return false }
-        if rows.contains(where: { $0["is_impossible"].flatMap(LabelSetVerifier.flag) == true }) { return true }
+        if rows.contains(where: { Flag($0["is_impossible"] ?? .null)?.isSet == true }) { return true }
         if listsAlternatives { return answers.contains { RightAnswers.all(in: $0.value).isEmpty } }
         return share { $0.contains("answer_start") } > 0.1
     }
@@ -207,6 +211,8 @@ struct AnswerSurvey {
         // Results of sums repeat too, which does not make them labels.
         return isNamed ? unseen <= 0.3 : unseen <= 0.02 && (!isNumeric || counts.count <= 10 || column == "target")
     }
+
+    private var areVectors: Bool { MultiHotVector.width(of: sample.map(\.value)) != nil }
 
     private var isNamedLikeSets: Bool { JobColumns.labelNames.contains(column) || Self.setNames.contains(column) }
 
@@ -228,8 +234,8 @@ struct AnswerSurvey {
 
     /// Whether the answers are JSON lists of labels, or of a flag for each label.
     private var listsLabels: Bool {
+        if areVectors { return isNamedLikeSets }
         let lists: [[JSONNode]] = sample.map { $0.value.elements ?? [$0.value] }
-        if isNamedLikeSets && lists.allSatisfy({ $0.count == lists[0].count && LabelSetVerifier.isVector($0) }) { return true }
         let items: [[String]] = lists.map { list in list.map { LabelVerifier.key($0.anything) } }
         return !items.joined().contains(where: Self.isJSON) && areSets(items)
     }
@@ -247,7 +253,7 @@ struct AnswerSurvey {
         // The end of a name such as `Paris, France`, or of a path in a hierarchy, never stands alone or in another place.
         let movable = joined.count { cell in cell.dropFirst().contains { places[$0, default: []].count > 1 } }
         let isCombined = Self.setNames.contains(column) && places.count < Set(cells).count
-        return (isCombined || 2 * movable > joined.count) && share(Self.isSentence) < 0.5 && areSets(cells)
+        return (isCombined || 2 * movable > joined.count) && share(Self.isSentence) < 0.5 && !areVectors && areSets(cells)
     }
 
     /// The keys of the labels in a cell, in their order.

@@ -180,7 +180,8 @@ struct ColumnFinder {
         columns.answer = names.isEmpty ? nil : names.joined(separator: ",")
         guard names.count > 1 else { return }
         columns.answers = names
-        if names.allSatisfy(table.holdsFlags) { columns.areFlags = true }
+        let areMarks = names.allSatisfy { name in table.holds(name, only: { Flag($0)?.isYesOrNo == false }) }
+        if areMarks { columns.areFlags = true }
     }
 
     /// The column of equations, if the answers beside them are numbers.
@@ -227,7 +228,7 @@ struct ColumnFinder {
         let shaped = hasShape ? ["prompt", "question", "problem", "instruction", "input", "context", "passage", "messages"] : []
         let others = table.others(besides: columns.prompt + shaped + JobColumns.solutionNames)
         let hasPrompt = hasShape || !columns.prompt.isEmpty
-        let flags = others.filter { name in table.holdsFlags(name) || table.holds(name, only: { LabelSetVerifier.flag($0) != nil }) }
+        let flags = others.filter(table.holdsFlags)
         let rare = others.filter { Self.rareAnswerNames.contains(JobColumns.key($0)) }
         let possible = Self.possibleAnswerNames.compactMap { name in others.first { JobColumns.key($0) == name } }.first
         if rare.count == 1 {

@@ -65,8 +65,8 @@ struct ColumnTable {
         has(option) ? [option] : option.split(separator: ",").map { String($0).withoutOuterSpace }
     }
 
-    /// Whether a column holds only 0 and 1, false and true, or ticks.
-    func holdsFlags(_ column: String) -> Bool { holds(column) { JobColumns.flag($0) != nil } }
+    /// Whether a column holds only flags.
+    func holdsFlags(_ column: String) -> Bool { holds(column) { Flag($0) != nil } }
 
     /// Whether all values of a column pass a test, apart from a spreadsheet's errors.
     func holds(_ column: String, only test: (JSONNode) -> Bool) -> Bool {

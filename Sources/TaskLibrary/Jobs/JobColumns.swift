@@ -182,7 +182,7 @@ extension JobColumns {
     func answer(in row: JobFields) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
         if let answers {
             var members: [String: JSONNode] = [:]
-            for column in answers { members[column] = row[column].map { areFlags == true ? Self.flag($0) ?? $0 : $0 } }
+            for column in answers { members[column] = row[column].map { areFlags == true ? Flag($0)?.number ?? $0 : $0 } }
             if members.isEmpty { return nil }
             for column in answers where areFlags == true && members[column] == nil { members[column] = .number("0") }
             return (answers.joined(separator: ","), .object(members))
@@ -210,16 +210,6 @@ extension JobColumns {
     var named: [String] {
         let single: [String?] = [answer, solution]
         return prompt + (answers ?? []) + single.compactMap(\.self)
-    }
-
-    /// The number 0 or 1 that a value states, also as a tick or as a spreadsheet's truth value; nil if it states neither.
-    static func flag(_ value: JSONNode) -> JSONNode? {
-        switch value.anything.withoutOuterSpace.lowercased() {
-        case "0", "0.0", "false", "falsch", "faux", "falso", "onwaar", "☐": .number("0")
-        case "1", "1.0", "true", "wahr", "vrai", "verdadero", "verdadeiro", "vero", "waar": .number("1")
-        case "x", "✓", "✔", "✔\u{FE0F}", "✅", "☑", "☒": .number("1")
-        default: nil
-        }
     }
 
     /// The words of a list, which may be spelled in a cell; nil for any other value.

@@ -353,15 +353,14 @@ package struct JobReader {
 
     /// Reports the labels that the model has not learned, and those that only test rows have.
     private mutating func noteNewLabels(inSets rows: [Job.Row], test: [Job.Row], of file: String) {
-        func keys(_ answer: String?) -> [String] { answer.flatMap { LabelSetVerifier.keys(in: $0) } ?? [] }
         let names: [String] = options.learned?.codec?.names ?? []
-        let learned = Set(names.map(LabelVerifier.key)).union(names.flatMap { keys($0) })
-        let own = Set(rows.flatMap { keys($0.response) })
+        let learned = Set(names.map(LabelVerifier.key)).union(names.flatMap { LabelSetVerifier.keys(in: $0) ?? [] })
+        let own = Set(rows.flatMap { LabelSetVerifier.keys(of: $0) })
         let added = own.subtracting(learned)
         if !learned.isEmpty, let first = added.min() {
             notes.append("\(file) has \(counted(added.count, "label")) that the model has not learned, such as '\(first.shown)'")
         }
-        let unknown = Set(test.flatMap { keys($0.response) }).subtracting(own).subtracting(learned)
+        let unknown = Set(test.flatMap { LabelSetVerifier.keys(of: $0) }).subtracting(own).subtracting(learned)
         if let first = unknown.min() {
             notes.append("the test rows have \(counted(unknown.count, "label")) that \(file) lacks, such as '\(first.shown)'")
         }

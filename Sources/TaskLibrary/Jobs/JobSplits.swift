@@ -119,7 +119,7 @@ struct JobSplits {
         guard let response = row.response, row.goal == nil else { return [] }
         switch header.kind {
         case .labels: return [response]
-        case .labelSets: return LabelSetVerifier.keys(in: response) ?? []
+        case .labelSets: return LabelSetVerifier.keys(of: row)
         case .entities, .objects:
             if header.kind == .objects && response.hasPrefix("{") {
                 // Several members that are all flags are labels.

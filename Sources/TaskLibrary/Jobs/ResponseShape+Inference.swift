@@ -24,9 +24,9 @@ extension ResponseShape {
         guard [JobKind.objects, .entities, .labelSets].contains(header.kind) else { return nil }
         let values: [String] = answers.map(\.withoutOuterSpace).filter { JSONNode.parts(of: $0) != nil }
         if 2 * values.count > answers.count { return inferred(from: values, isClosed: header.kind == .labelSets) }
-        guard header.kind == .labelSets, let names = header.codec?.names else { return nil }
+        guard header.kind == .labelSets, case .labels(let form)? = header.codec?.form, !form.isVector else { return nil }
         let separator: Character = LabelSetVerifier.separators.first { sign in answers.contains { $0.contains(sign) } } ?? ","
-        return .cell(names: names, separator: String(separator))
+        return .cell(names: form.names, separator: String(separator))
     }
 
     /// The shape of JSON texts; with `isClosed`, it admits no other strings and numbers than theirs.

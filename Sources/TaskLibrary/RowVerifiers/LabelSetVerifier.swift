@@ -3,27 +3,40 @@ import Texts
 
 /// A verifier of sets of labels, in any order; a wrong set earns its F1.
 ///
-/// A set is a JSON list, an object or a list with a flag for each label, or names between separators. Names are compared as by `label`.
+/// A set is a JSON list, an object with a flag for each label, a multi-hot vector, or names between separators. Names are compared as by
+/// `label`. A vector must be as long as the row's.
 package struct LabelSetVerifier: ReferenceVerifier {
     package static let card = RowVerifierCard(
         names: ["label-set"], summary: "label-set (the response names the row's labels, in any order)",
         check: "tries each row's answer as a response")
 
-    package let version = "label-set/1"
+    package let version = "label-set/2"
     package let isGraded: Bool? = true
 
     package init() {}
 
     package func verdict(onAnswer answer: String, reference: String) -> Verdict {
-        guard let expected = Self.keys(in: reference) else { return .unscorable(reason: "the reference is not a set of labels") }
-        guard let stated = Self.keys(in: answer) else { return .wrong("the response is not a set of labels") }
+        let width: Int? = MultiHotVector(JSONNode.string(reference))?.flags.count
+        guard let expected = Self.keys(in: reference, amongVectors: width != nil) else {
+            return .unscorable(reason: "the reference is not a set of labels")
+        }
+        guard let stated = Self.keys(in: answer, amongVectors: width != nil) else { return .wrong("the response is not a set of labels") }
         let counts = MatchCounts(stated, expected: expected)
+        if let width, MultiHotVector(Self.value(in: answer))?.flags.count != width {
+            return partly(counts.f1 / 2, "the response does not have one flag for each label")
+        }
         return counts.isExact ? .correct : partly(counts.f1, "the response lacks a label or has a wrong one")
     }
 
-    /// The row's labels: their sorted keys as the reference, and their spelling as the solution.
+    /// The row's labels: their sorted keys or their vector as the reference, and their spelling as the solution.
     package func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
         let stated = try row.requiredAnswer()
+        if let width = row.reading.vectorWidth {
+            guard let vector = MultiHotVector(stated.value), vector.flags.count == width else {
+                throw .wrongType(field: stated.field, found: stated.value.name, expected: "\(width) values of 0 or 1, as in the other rows")
+            }
+            return (row.prompt, vector.canonical, stated.value.anything.withoutOuterSpace)
+        }
         guard stated.value != .null, let keys = Self.keys(in: stated.value.anything) else {
             throw .wrongType(
                 field: stated.field, found: stated.value.name,
@@ -35,21 +48,20 @@ package struct LabelSetVerifier: ReferenceVerifier {
     /// The response's set in the form of a reference.
     package func answer(in response: String, to question: Question) -> String? {
         guard let said = JudgedResponse(response), let keys = Self.keys(in: said.answer) else { return nil }
-        return JSONLine.list(keys.map(\.jsonLiteral))
+        return MultiHotVector(Self.value(in: said.answer))?.canonical ?? JSONLine.list(keys.map(\.jsonLiteral))
     }
 
     /// The signs between labels; a cell is split at the first of these that it has.
     static let separators: [Character] = ["|", ";", "；", "\n", ",", "，", "、"]
 
     /// The sorted keys of the labels in a text; nil if it holds JSON of another kind.
-    static func keys(in text: String) -> [String]? {
-        var value = JSONNode.string(text.withoutOuterSpace).spelled
-        // Without quotes or a code block, brackets are part of a name.
-        if case .string = value, text.contains(where: { $0 == "\"" || $0 == "`" }) { value = JSONValueVerifier.value(in: text) ?? value }
+    ///
+    /// - Parameter amongVectors: Whether the job's answers are vectors. More than two flags always are one, since ids would not repeat.
+    static func keys(in text: String, amongVectors: Bool = false) -> [String]? {
+        let value = Self.value(in: text)
+        if let vector = MultiHotVector(value), amongVectors || vector.flags.count > 2 { return vector.labels.sorted() }
         var labels: [String] = []
         switch value {
-        case .array(let elements) where isVector(elements):
-            labels = elements.indices.filter { flag(elements[$0]) == true }.map { "\($0)" }
         case .array(let elements):
             for element in elements {
                 switch element {
@@ -59,7 +71,7 @@ package struct LabelSetVerifier: ReferenceVerifier {
             }
         case .object(let members):
             for (name, member) in members where !member.isNothing {
-                guard let isSet = flag(member) else { return nil }
+                guard let isSet = Flag(member)?.isSet else { return nil }
                 if isSet { labels.append(name) }
             }
         case .string, .number, .bool, .null:
@@ -69,15 +81,17 @@ package struct LabelSetVerifier: ReferenceVerifier {
         return Set(labels.map(LabelVerifier.key)).filter { !$0.isEmpty }.sorted()
     }
 
-    /// The truth that a value such as 1, `"0"` or `true` states; nil for other values.
-    static func flag(_ value: JSONNode) -> Bool? {
-        switch LabelVerifier.key(value.anything) {
-        case "1", "true", "yes": return true
-        case "0", "false", "no": return false
-        default: return nil
-        }
+    /// The sorted keys of the labels in a row's response.
+    static func keys(of row: Job.Row) -> [String] {
+        let isVector = MultiHotVector(JSONNode.string(row.reference ?? "")) != nil
+        return keys(in: row.response ?? "", amongVectors: isVector) ?? []
     }
 
-    /// Whether a list has 0 or 1 for each label; one of three or more cannot be a set of ids, which would not repeat.
-    static func isVector(_ elements: [JSONNode]) -> Bool { elements.count > 2 && elements.allSatisfy { flag(.string($0.text)) != nil } }
+    /// The list or object in a text, or else the text.
+    private static func value(in text: String) -> JSONNode {
+        let spelled = JSONNode.string(text.withoutOuterSpace).spelled
+        // Without quotes or a code block, brackets are part of a name.
+        guard case .string = spelled, text.contains(where: { $0 == "\"" || $0 == "`" }) else { return spelled }
+        return JSONValueVerifier.value(in: text) ?? spelled
+    }
 }

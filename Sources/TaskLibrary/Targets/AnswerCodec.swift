@@ -111,8 +111,9 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
             return (.score(form: scores), layout)
         case .objects, .entities:
             if let labels = LabelForm(flags: answers) { return (.labels(form: labels), layout) }
-            guard let entities = EntityForm(rows, mayOmitMembers: header.kind == .entities) else { return nil }
-            return (.entities(form: entities), .whole)
+            if let entities = EntityForm(rows, mayOmitMembers: header.kind == .entities) { return (.entities(form: entities), .whole) }
+            guard header.kind == .objects, let labels = LabelForm(vectors: answers) else { return nil }
+            return (.labels(form: labels), layout)
         case .passages, .shortAnswers:
             guard let parted = passageLayout(of: rows, header: header) else { return nil }
             return (.passage, parted)

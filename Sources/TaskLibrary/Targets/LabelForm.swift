@@ -10,8 +10,8 @@ struct LabelForm: Sendable, Hashable, Codable {
         case list(isNumeric: Bool)
         /// A JSON object with one of two JSON values for each label.
         case flags(yes: String, no: String)
-        /// A JSON list with 0 or 1 for each label.
-        case vector
+        /// A flag for each label, by default 1 or 0; a JSON list if there is no separator.
+        case vector(yes: String?, no: String?, separator: String?)
         /// One name.
         case name
     }
@@ -46,7 +46,7 @@ struct LabelForm: Sendable, Hashable, Codable {
             var raised = 0
             for name in JSONNode.parts(of: answer)?.compactMap({ $0.name }) ?? members.keys.sorted() {
                 guard let value = members[name], !value.isNothing else { continue }
-                guard let flag = LabelSetVerifier.flag(value) else { return nil }
+                guard let flag = Flag(value)?.isSet else { return nil }
                 if known.insert(name).inserted { names.append(name) }
                 if spellings[flag] == nil { spellings[flag] = value.text }
                 if flag { raised += 1 }
@@ -57,10 +57,26 @@ struct LabelForm: Sendable, Hashable, Codable {
         self.init(names, .flags(yes: yes, no: no), isSingle: isSingle)
     }
 
+    /// The form of multi-hot vectors; nil for other answers.
+    init?(vectors answers: [String]) {
+        let values: [JSONNode] = answers.map { JSONNode.string($0) }
+        guard let width = MultiHotVector.width(of: values) else { return nil }
+        let vectors: [MultiHotVector] = values.compactMap { MultiHotVector($0) }
+        let yes: [String] = vectors.compactMap { $0.spelling(of: true) }
+        let no: [String] = vectors.compactMap { $0.spelling(of: false) }
+        let names: [String] = (0..<width).map { "\($0)" }
+        self.init(names, .vector(yes: yes.commonestElement, no: no.commonestElement, separator: vectors[0].separator))
+    }
+
     /// The form of sets of labels; nil if they name none.
     init?(sets answers: [String]) {
-        guard let form = LabelForm(flags: answers) ?? Self.listed(in: answers) else { return nil }
+        guard let form = LabelForm(flags: answers) ?? LabelForm(vectors: answers) ?? Self.listed(in: answers) else { return nil }
         self = form
+    }
+
+    /// Whether sets are written as multi-hot vectors.
+    var isVector: Bool {
+        if case .vector = notation { true } else { false }
     }
 
     /// Whether a decoded form has one key, and any level, for each label.
@@ -72,7 +88,7 @@ struct LabelForm: Sendable, Hashable, Codable {
             let known = LabelVerifier.readings(of: answer).compactMap { keys.firstIndex(of: LabelVerifier.key($0)) }
             return [known.first]
         }
-        let stated = LabelSetVerifier.keys(in: answer) ?? []
+        let stated = LabelSetVerifier.keys(in: answer, amongVectors: isVector) ?? []
         let found = stated.map { keys.firstIndex(of: $0) }
         // A label that stands alone in its cell may have a comma in its name.
         if found.count > 1, found.contains(nil), let whole = names.firstIndex(where: { LabelSetVerifier.keys(in: $0) == stated }) {
@@ -83,7 +99,7 @@ struct LabelForm: Sendable, Hashable, Codable {
 
     /// The same with a negative number of its own for each unknown label, so that a measure does not depend on the model's labels.
     func classes(in answer: String) -> [Int] {
-        let stated = notation == .name ? [LabelVerifier.key(answer)] : LabelSetVerifier.keys(in: answer) ?? []
+        let stated = notation == .name ? [LabelVerifier.key(answer)] : LabelSetVerifier.keys(in: answer, amongVectors: isVector) ?? []
         return zip(indices(in: answer), stated).map { $0 ?? -1 - Int(SeedTree(root: 0)(named: $1).key >> 16) }
     }
 
@@ -102,7 +118,11 @@ struct LabelForm: Sendable, Hashable, Codable {
         case .name: return chosen.joined()
         case .cell(let separator): return chosen.joined(separator: separator)
         case .list(let isNumeric): return JSONLine.list(isNumeric ? chosen : chosen.map(\.jsonLiteral))
-        case .vector: return JSONLine.list(names.indices.map { labels.contains($0) ? "1" : "0" })
+        case .vector(let yes, let no, let separator):
+            let set: String = yes ?? "1"
+            let unset: String = no ?? "0"
+            let items: [String] = names.indices.map { labels.contains($0) ? set : unset }
+            return separator.map { items.joined(separator: $0) } ?? JSONLine.list(items)
         case .flags(let yes, let no): return JSONLine.object(keys: names, values: names.indices.map { labels.contains($0) ? yes : no })
         }
     }
@@ -110,9 +130,6 @@ struct LabelForm: Sendable, Hashable, Codable {
     /// The form of sets that are lists or cells.
     private static func listed(in answers: [String]) -> LabelForm? {
         let lists = answers.compactMap { JSONNode.string($0).elements }
-        if let width = lists.first?.count, lists.allSatisfy({ $0.count == width && LabelSetVerifier.isVector($0) }) {
-            return LabelForm((0..<width).map { "\($0)" }, .vector)
-        }
         let cells = answers.filter { JSONNode.string($0).elements == nil }
         let sign: Character = LabelSetVerifier.separators.first { sign in cells.contains { $0.contains(sign) } } ?? ","
         var written: [String] = lists.joined().map(\.anything)

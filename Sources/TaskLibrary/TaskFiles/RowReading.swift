@@ -12,6 +12,8 @@ struct RowReading: Sendable {
     private let names: ColumnNames
     let numbers: NumberStyle
     private(set) var census = ChoiceCensus()
+    /// The number of labels, if the answers are sets that are written as multi-hot vectors.
+    var vectorWidth: Int?
 
     /// - Parameters:
     ///   - verifier: The verifier of the rows; nil to infer it from their fields.
@@ -51,6 +53,7 @@ struct RowReading: Sendable {
             }
         }
         try checkNumbers(of: file)
+        if self.verifier is LabelSetVerifier { vectorWidth = MultiHotVector.width(of: sampledAnswers(of: file)) }
         guard self.verifier.readsChoices else { return }
         var field: String?
         for row in file.rows {
@@ -71,6 +74,14 @@ struct RowReading: Sendable {
             let answer = (try? TaskRow.answer(in: members, fields: fields, reply: nil)) ?? nil
         else { return nil }
         return (members, answer)
+    }
+
+    /// The answers of at most 1,000 evenly spaced rows; a row that cannot be read is reported later.
+    private func sampledAnswers(of file: RowFile) -> [JSONNode] {
+        stride(from: 0, to: file.rows.count, by: file.rows.count / 1_000 + 1).compactMap { index -> JSONNode? in
+            guard let members = try? file.rows[index].members() else { return nil }
+            return try? WrittenRow(Self.said(in: members, names: names), as: self).answer()?.value
+        }
     }
 
     /// Refuses answers such as `1.250` in a table whose decimal separator is unclear.

@@ -27,7 +27,8 @@ struct AnswerCodecTests {
 
     static let sets: [[String]] = [
         [#"["A", "C"]"#, #"["B"]"#, "[]"], ["a, c", "b", ""], ["a|c", "b, or so", ""], ["[3, 7]", "[5]", "[]"],
-        ["[1, 0, 1]", "[0, 1, 0]", "[0, 0, 0]"],
+        ["[1, 0, 1]", "[0, 1, 0]", "[0, 0, 0]"], ["1, 0, 1", "0, 1, 0", "0, 0, 0"],
+        ["[true, false, true]", "[false, true, false]", "[false, false, false]"],
         [#"{"z": 1, "y": 0, "x": 1}"#, #"{"z": 0, "y": 1, "x": 0}"#, #"{"z": 0, "y": 0, "x": 0}"#],
     ]
 
@@ -109,5 +110,11 @@ struct AnswerCodecTests {
             let text = String(decoding: try JSONEncoder().encode(codec), as: UTF8.self).replacing(fault.written, with: fault.damaged)
             #expect(throws: DecodingError.self, "\(text)") { try JSONDecoder().decode(AnswerCodec.self, from: Data(text.utf8)) }
         }
+    }
+
+    @Test("a stored notation of vectors needs no spellings")
+    func storedVector() throws {
+        let notation = try JSONDecoder().decode(LabelForm.Notation.self, from: Data(#"{"vector":{}}"#.utf8))
+        #expect(notation == LabelForm.Notation.vector(yes: nil, no: nil, separator: nil))
     }
 }

@@ -65,4 +65,13 @@ struct ReferenceVerifierTests {
         try await expect(CalculationVerifier(), "0.67", ["2 / 3": 1, "0.671": 0, "3 / 2": 0])
         try await expect(CalculationVerifier(), "6", ["2 * 3": 1, "The answer is 6.": 1, "2 + 3 = 6": 0, "19 / 3": 0])
     }
+
+    @Test("the positions and the length of a multi-hot vector count")
+    func vectors() async throws {
+        try await expect(LabelSetVerifier(), "[0, 1]", ["[1, 0]": 0, "[1, 1]": 0.667, "[false, true]": 1, "[0, 1, 0]": 0.5])
+        try await expect(LabelSetVerifier(), #""0,1,0""#, ["1,0,0": 0, "[0, 1, 0]": 1])
+    }
+
+    @Test("an object may have the flags that a column may have")
+    func flags() async throws { try await expect(LabelSetVerifier(), #"{"a": "WAHR", "b": "x", "c": "no"}"#, ["a, b": 1]) }
 }
