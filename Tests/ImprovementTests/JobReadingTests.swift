@@ -118,6 +118,7 @@ struct JobReadingTests {
         #expect(prepared.job.header.kind == .labelSets)
         #expect(prepared.job.rows.prefix(4).map(\.response) == expected)
         #expect(prepared.notes.contains { $0.hasSuffix("write 0 in one of them") })
+        #expect(prepared.notes.contains { $0.hasPrefix("60 answers learned with 1 and 0") })
     }
 
     @Test("missing scores are left out with a note", arguments: ["#N/A", "#DIV/0!", "NaN", "-"])
@@ -184,5 +185,31 @@ struct JobReadingTests {
         let rows: [String] = (0..<60).map { #"{"text":"m\#($0)","labels":\#(cells[$0 % 3])}"# }
         let job = try await scratch.job("rows.jsonl", rows).job
         #expect(job.rows[0].reference == job.rows[1].reference)
+    }
+
+    @Test("null members are learned, or a note says that they are not", arguments: [JobKind.objects, .entities])
+    func nullMembers(kind: JobKind) async throws {
+        let rows: [String] = (0..<60).map { #"{"text":"to m\#($0)","fields":{"to":"m\#($0)","by":null}}"# }
+        let prepared = try await scratch.job("rows.jsonl", rows) { $0.kind = kind }
+        let isNoted = prepared.notes.contains { $0.hasPrefix("60 answers learned without null members") }
+        let expected: String = kind == .objects ? #"{"to": "m7"}"# : #"{"to": "m7", "by": null}"#
+        #expect(prepared.job.rows[7].response == expected)
+        #expect(isNoted == (kind == .objects))
+    }
+
+    @Test("units, steps, remainders and proportions become one expression, and each loss has its cause")
+    func schoolEquations() async throws {
+        let cases: [(cells: String, learned: String?)] = [
+            ("7 (crate)*13 (jar/crate) = 91 (jar),91", "7*13"), ("$7 x 13,91", "7 * 13"), ("31+6=37; 37*2=74,74", "(31+6)*2"),
+            ("93/11=8 r5,8", "floor(93/11)"), ("93/11=8 r5,9", "ceil(93/11)"), ("93/11=8 r5,5", "mod(93, 11)"), ("88/11=8 r0,8", "88/11"),
+            ("11:13=33:39,39", "13*33/11"), ("96/11=8 r8,8", nil), ("3y+1=40,13", nil), ("31+6,38", nil),
+        ]
+        let odd: [String] = cases.indices.map { "odd\($0),\(cases[$0].cells)" }
+        let plain: [String] = (0..<60).map { "q\($0),\($0)*1,\($0)" }
+        let prepared = try await scratch.job("rows.csv", ["question,equation,answer"] + odd + plain)
+        for (row, expected) in zip(prepared.job.rows, cases) { #expect(row.response == expected.learned) }
+        for start in ["8 equations rewritten", "2 equations left out that cannot", "1 equation left out whose value"] {
+            #expect(prepared.notes.contains { $0.hasPrefix(start) })
+        }
     }
 }

@@ -99,6 +99,7 @@ package struct JobReader {
         }
         let usable = try await read(sources, of: main, by: reader)
         var rows = usable.rows
+        if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
             let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds)
@@ -289,14 +290,6 @@ package struct JobReader {
                 throw JobError("\(name): no row has a prompt in \(job.header.columns.promptInWords); give the file the same columns")
             }
             notes.append("\(counted(empty.count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
-        }
-        if job.header.kind == .calculations, let column = job.header.columns.solution {
-            let stating = Set(sources.filter { $0.fields[column] != nil }.map(\.source.number))
-            let wrong = rows.filter { $0.response == nil && stating.contains($0.line) }
-            if let first = wrong.first {
-                let place = unit.place(first.line, in: name)
-                notes.append("\(counted(wrong.count, "equation")) left out whose value is not the row's answer (\(place))")
-            }
         }
         if job.header.kind == .passages, case let count = rows.count(where: { $0.reference == PassageVerifier.noAnswer }), count > 0 {
             notes.append("\(name): the right response to \(counted(count, "unanswerable question")) is '\(PassageVerifier.noAnswer)'")

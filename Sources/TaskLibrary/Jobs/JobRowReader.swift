@@ -152,7 +152,9 @@ struct JobRowReader {
             if header.kind != .objects, case .string(let cell) = answer.value.spelled { return cell.withoutMarks.withoutOuterSpace }
             // The members keep the order in which the user wrote them, which is often that of the text.
             let written = if case .string(let text) = answer.value { text } else { Self.written(answer.field, of: source) }
-            return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : JSONNode.spaced($0, keepsNulls: false) }
+            // Programs rely on responses of objects having no null members; `AnswerChanges` reports that.
+            let keepsNulls = header.kind != .objects
+            return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : JSONNode.spaced($0, keepsNulls: keepsNulls) }
                 ?? JSONNode.spaced(header.kind == .objects ? reference : answer.value.spelled.text)
         case .queries:
             return answer.value.anything.withoutOuterSpace
@@ -166,9 +168,11 @@ struct JobRowReader {
             return ScoreVerifier.number(in: written) == ScoreVerifier.number(in: reference) ? written : reference
         case .calculations:
             let expression = (solution ?? answer.value.anything).withoutOuterSpace
-            let isValue = solution == nil && !expression.dropFirst().contains { "+-−*×·/÷^".contains($0) }
-            guard !isValue, CalculationVerifier.value(of: expression) != nil else { return nil }
-            return CalculationVerifier().verdict(onAnswer: expression, reference: reference).isCorrect ? expression : nil
+            let isRight: (String) -> Bool = { text in
+                CalculationVerifier.value(of: text) != nil && CalculationVerifier().verdict(onAnswer: text, reference: reference).isCorrect
+            }
+            if solution == nil { return CalculationVerifier.hasOperation(expression) && isRight(expression) ? expression : nil }
+            return isRight(expression) ? expression : SchoolEquation.expression(for: expression, isRight: isRight)
         case .text, .passages:
             return TextVerifier.texts(in: reference).first
         case .programs, .preferences, .toolCalls, .exact:

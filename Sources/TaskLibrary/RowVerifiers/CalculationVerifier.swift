@@ -11,7 +11,7 @@ package struct CalculationVerifier: ReferenceVerifier {
         names: ["calculation"], summary: "calculation (the response is an arithmetic expression with the row's value)",
         check: "tries each row's answer as a response")
 
-    package let version = "calculation/1"
+    package let version = "calculation/2"
     package let isGraded: Bool? = false
 
     package init() {}
@@ -34,7 +34,7 @@ package struct CalculationVerifier: ReferenceVerifier {
     package func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
         let stated = try row.requiredAnswer()
         let text = stated.value.anything.withoutOuterSpace
-        if text.dropFirst().contains(where: { Self.operators.contains($0) }), let value = Self.value(of: text) {
+        if Self.hasOperation(text), let value = Self.value(of: text) {
             return (row.prompt, value, text)
         }
         return try AnswerVerifier(.number).read(row)
@@ -45,11 +45,12 @@ package struct CalculationVerifier: ReferenceVerifier {
         JudgedResponse(response).flatMap { Self.result(of: $0.answer) }
     }
 
-    /// The value of numbers with `+ - * / ^` and parentheses, as a decimal; nil for other text and for division by zero.
+    /// The value of numbers with `+ - * / ^`, parentheses and integer functions, as a decimal; nil for other text and for division by zero.
     ///
     /// The arithmetic is exact, and only a result that is not whole is rounded to a `Double`. In `x = 8 - 2 = 5`, only `8 - 2` is read.
     package static func value(of expression: String) -> String? {
-        let sides = expression.split(separator: "=").map { String($0).withoutOuterSpace }.filter { !$0.allSatisfy(\.isLetter) }
+        guard let plain = IntegerFunction.evaluatingCalls(in: expression) else { return nil }
+        let sides = plain.split(separator: "=").map { String($0).withoutOuterSpace }.filter { !$0.allSatisfy(\.isLetter) }
         guard let side = sides.first, sides.joined().allSatisfy({ operators.contains($0) || "0123456789., ()".contains($0) }),
             let answer = MathAnswer(side), answer.isReadable
         else { return nil }
@@ -63,8 +64,14 @@ package struct CalculationVerifier: ReferenceVerifier {
     /// The value that a user gets for a model's text; nil for arithmetic without a value, from which no operand may be taken.
     package static func response(for text: String) -> String? {
         guard let answer = JudgedResponse(text)?.answer.withoutOuterSpace else { return nil }
-        let isArithmetic = answer.count(where: \.isLetter) <= 1 && answer.dropFirst().contains { operators.contains($0) }
+        let bare = IntegerFunction.removingNames(from: answer) ?? answer
+        let isArithmetic = bare.count(where: \.isLetter) <= 1 && hasOperation(answer)
         return isArithmetic ? value(of: answer) : result(of: answer)
+    }
+
+    /// Whether a text has an operator or calls a function.
+    static func hasOperation(_ text: String) -> Bool {
+        text.dropFirst().contains { operators.contains($0) } || IntegerFunction.removingNames(from: text) != nil
     }
 
     private static let operators = Set("+-−*×·/÷^")

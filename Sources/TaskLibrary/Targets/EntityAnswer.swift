@@ -99,8 +99,8 @@ struct EntityAnswer {
 
     private mutating func read(fields members: [String: JSONNode]) -> Bool {
         notation = .fields
-        fields = members.filter { $0.value != .null }
-        for (name, value) in fields.sorted(by: { $0.key < $1.key }) {
+        fields = members
+        for (name, value) in fields.sorted(by: { $0.key < $1.key }) where value != JSONNode.null {
             for element in value.elements ?? [value] {
                 guard let text = Self.scalar(element) else { return false }
                 if !text.isEmpty { entities.append(Entity(type: name, text: text)) }

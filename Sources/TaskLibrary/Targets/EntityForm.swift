@@ -115,7 +115,7 @@ struct EntityForm: Sendable, Hashable, Codable {
             }
             guard let first = found.first ?? field.blank else { continue }
             keys.append(field.name)
-            values.append(field.isList ? JSONLine.list(found) : first)
+            values.append(field.isList && first != "null" ? JSONLine.list(found) : first)
         }
         return JSONLine.object(keys: keys, values: values)
     }
@@ -153,9 +153,10 @@ struct EntityForm: Sendable, Hashable, Codable {
             let blanks = all.filter { $0.isNothing || $0 == .array([]) }
             let elements: [JSONNode] = all.flatMap { value -> [JSONNode] in value.elements ?? [value] }
             let lists = all.count { $0.elements != nil }
+            let stated = all.count { $0 != JSONNode.null }
             let isNumeric = elements.allSatisfy { $0.isNothing || $0.text == $0.anything }
             let blank = blanks.count > answers.count - all.count ? blanks.first?.text : nil
-            fields.append(Field(name: name, isList: 2 * lists > all.count, isNumeric: isNumeric, blank: blank))
+            fields.append(Field(name: name, isList: 2 * lists > stated, isNumeric: isNumeric, blank: blank))
         }
         return fields
     }

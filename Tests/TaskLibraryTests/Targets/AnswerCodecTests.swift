@@ -117,4 +117,10 @@ struct AnswerCodecTests {
         let notation = try JSONDecoder().decode(LabelForm.Notation.self, from: Data(#"{"vector":{}}"#.utf8))
         #expect(notation == LabelForm.Notation.vector(yes: nil, no: nil, separator: nil))
     }
+
+    @Test("null members of entities come back")
+    func nullFields() throws {
+        let answers = [#"{"p": ["text"], "q": null}"#, #"{"p": null, "q": "text"}"#]
+        #expect(try targets(of: Self.job(.entities, answers)).count == 2)
+    }
 }

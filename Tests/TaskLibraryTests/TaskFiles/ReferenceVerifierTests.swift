@@ -74,4 +74,13 @@ struct ReferenceVerifierTests {
 
     @Test("an object may have the flags that a column may have")
     func flags() async throws { try await expect(LabelSetVerifier(), #"{"a": "WAHR", "b": "x", "c": "no"}"#, ["a, b": 1]) }
+
+    @Test("an expression may call integer functions")
+    func integerFunctions() {
+        let values = ["GCD(140,210)=70": "70", "LCM[4, 6, 9] / 2": "18", "mod(ceil(45 / 2), 4)": "3", "1 + floor((2 - 9) / 2)": "-3"]
+        for (expression, value) in values { #expect(CalculationVerifier.value(of: expression) == value) }
+        for text in ["mod(5, 0)", "gcd(4, 0.5)", "gcd(4, 6", "floor()", "lcm(99999999999, 99999999998)"] {
+            #expect(CalculationVerifier.response(for: text) == nil)
+        }
+    }
 }
