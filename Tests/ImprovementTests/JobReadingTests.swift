@@ -212,4 +212,16 @@ struct JobReadingTests {
             #expect(prepared.notes.contains { $0.hasPrefix(start) })
         }
     }
+
+    @Test("check takes a small file that improve takes, although its rows imply a verifier")
+    func smallFile() async throws {
+        let rows: [String] = (0..<42).map { #"{"question":"q\#($0)","choices":["up","down"],"answer":"\#($0 % 2 == 0 ? "A" : "B")"}"# }
+        let file = try scratch.write("rows.jsonl", rows)
+        let findings = try await CheckRequest(task: TaskRequest(file)).run()
+        let advised = try await scratch.job("rows.jsonl", rows) { $0.kind = .choices }.job
+        let named = try await CheckRequest(task: TaskRequest(file, verifier: "choice")).run()
+        #expect(findings.refusal == nil)
+        #expect(findings.splits[Split.heldOut.rawValue] == advised.answered(.heldOut).count)
+        #expect(named.refusal != nil)
+    }
 }

@@ -100,7 +100,26 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             table = (faults: faults, outline: try outline(of: rows, usable: read.problems.count, for: reading, host: host))
             return OpenedTask(family: read, file: nil)
         }
-        return (opened, table?.faults ?? [], table?.outline ?? opened.job.job.summary())
+        guard let found = table else { return (opened, [], opened.job.job.summary()) }
+        guard found.faults.isEmpty, needsSplitsOfJob(opened) else { return (opened, found.faults, found.outline) }
+        do {
+            let recognised = try await host.job(task, for: reading)
+            let job = recognised.job.job
+            host.environment.notify(
+                "note: \(path) has too few rows to be split by hash, and is checked as 'improve' splits it; for 'run' and 'eval' to "
+                    + "split it so, add --kind \(job.header.kind.rawValue)")
+            return (recognised, [], job.summary())
+        } catch let error where error is JobError || error is TaskFileError {
+            return (opened, [], "It would refuse the file: \(error).")
+        }
+    }
+
+    /// Whether a file that only implies its verifier has enough rows for a job, but too few in a split by hash.
+    private func needsSplitsOfJob(_ opened: OpenedTask) -> Bool {
+        let rows: Int = opened.rowTask?.table.problems.count ?? 0
+        guard task.verifier == nil, task.tableOption == nil, rows >= JobOutline.fewestRows else { return false }
+        do { try opened.checkSplits(for: RunSettings()) } catch { return true }
+        return false
     }
 
     /// The reading of `improve` with this model, which continues an improvement; `--problems` measures the file alone.
