@@ -17,6 +17,8 @@ enum RowRemark: Sendable, Hashable, Comparable {
     case preferredCalls
     /// Its answer is a list of texts.
     case alternatives
+    /// Its answer is JSON with a null member.
+    case nullMembers
 
     private var finding: String {
         switch self {
@@ -26,6 +28,7 @@ enum RowRemark: Sendable, Hashable, Comparable {
         case .unweighted: "the last answer has the weight 0, so the row ends at the last answer that has a weight"
         case .calls: "the answer is a tool call, which is compared by name and by the values of its arguments"
         case .preferredCalls: "a response has a tool call, which is learned together with its words"
+        case .nullMembers: "the answer has null members, which count as absent and are not learned"
         case .alternatives:
             "the answer is a list of alternatives, so any one of its texts is right alone; if the whole list is the answer, take "
                 + "--verifier json"

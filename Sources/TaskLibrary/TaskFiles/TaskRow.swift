@@ -42,6 +42,9 @@ struct TaskRow: Sendable, Hashable {
         if calls == nil, reading.verifier is AnswerVerifier, case .array(let texts)? = try row.answer()?.value, texts.count > 1 {
             remarks.insert(.alternatives)
         }
+        if calls == nil, reading.verifier is JSONValueVerifier, try row.answer()?.value.hasNullMember == true {
+            remarks.insert(.nullMembers)
+        }
         textOfNumber = calls == nil ? try (reading.verifier as? AnswerVerifier)?.textOfNumber(in: row) : nil
         level = try Self.level(in: members, fields: reading.fields)
         isWritten = members.isWrittenByModel

@@ -83,4 +83,11 @@ struct ReferenceVerifierTests {
             #expect(CalculationVerifier.response(for: text) == nil)
         }
     }
+
+    @Test("a task file says that null members are not learned")
+    func nullMembers() throws {
+        let row = #"{"prompt": "Say it.", "answer": [{"a": 1, "b": null}]}"#
+        let task = try JSONLTask(Array(row.utf8), file: "rows.jsonl", verifier: JSONValueVerifier())
+        #expect(task.remarks.contains { $0.contains("null members") })
+    }
 }
