@@ -2,7 +2,6 @@ public import Autodidact
 public import Reports
 import TaskLibrary
 public import Tensors
-import Texts
 
 /// The accuracy of a test-time strategy, beside plain sampling of the same model with as many tokens.
 public struct EffortOutcome: Sendable, Encodable {
@@ -123,10 +122,7 @@ extension SolverMeasurement.Way {
     fileprivate func measures(of job: Job.Header?, on problems: [Problem], improved: SolverMeasurement.Way? = nil) -> [MeasuredValue]? {
         guard let job, !response_P.isEmpty else { return nil }
         func rows(of way: SolverMeasurement.Way, for measure: JobMeasure) -> [[Double]] {
-            zip(way.response_P, problems).map { response, problem -> [Double] in
-                let closed: String? = response.isTruncated ? job.shape?.closing(response.text.withoutOuterSpace) : nil
-                return measure.statistics(of: closed ?? response.text, reference: problem.reference, prompt: problem.prompt)
-            }
+            zip(way.response_P, problems).map { measure.statistics(ofApplied: $0.text, isTruncated: $0.isTruncated, to: $1) }
         }
         let values: [MeasuredValue] = JobMeasure.all(for: job).map { measure in
             measure.measured(rows: rows(of: self, for: measure), improved: improved.map { rows(of: $0, for: measure) })

@@ -61,8 +61,13 @@ package struct JobMeasure: Sendable {
 
     /// The same for an episode's response as `apply` writes it: one that was cut off keeps its finished items.
     package func statistics(ofApplied episode: Episode) -> [Double] {
-        let closed: String? = episode.stopReason == .length ? shape?.closing(episode.response.withoutOuterSpace) : nil
-        return statistics(of: closed ?? episode.response, reference: episode.problem.reference, prompt: episode.problem.prompt)
+        statistics(ofApplied: episode.response, isTruncated: episode.stopReason == .length, to: episode.problem)
+    }
+
+    /// The same for a response without an episode.
+    package func statistics(ofApplied response: String, isTruncated: Bool, to problem: Problem) -> [Double] {
+        let closed: String? = isTruncated ? shape?.closing(response.withoutOuterSpace) : nil
+        return statistics(of: closed ?? response, reference: problem.reference, prompt: problem.prompt)
     }
 
     /// The value of rows with these statistics; finite, and 0 without rows.
