@@ -79,7 +79,7 @@ class Candidate:
 
 
 MULTILINGUAL = "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2"
-READER = "distilbert/distilbert-base-cased-distilled-squad"
+READER = "deepset/tinyroberta-squad2"
 LARGER = "HuggingFaceTB/SmolLM2-360M-Instruct"
 
 JOBS = {

@@ -1,13 +1,13 @@
 package import TaskLibrary
 
-/// The pretrained encoders that suit a job's language and kind; all are licensed under Apache 2.0 or MIT, and need no account.
+/// The pretrained encoders that suit a job's language and kind; all are under Apache 2.0, MIT or CC BY 4.0, and need no account.
 package enum EncoderChoice {
     private static let english = [
         "sentence-transformers/all-MiniLM-L6-v2", "intfloat/e5-small-v2", "sentence-transformers/all-MiniLM-L12-v2",
     ]
     private static let multilingual = "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2"
-    /// An encoder that has learned to mark answers, which a few thousand rows cannot teach.
-    private static let englishReader = "distilbert/distilbert-base-cased-distilled-squad"
+    /// Encoders that have learned to mark answers, which a few thousand rows cannot teach.
+    private static let englishReaders = ["deepset/tinyroberta-squad2", "distilbert/distilbert-base-cased-distilled-squad"]
 
     /// Frequent English words that are rare in other languages.
     private static let englishWords: Set<Substring> = [
@@ -23,7 +23,7 @@ package enum EncoderChoice {
         let letters = words.joined()
         let foreignLetters = Double(letters.count { !$0.isASCII }) / Double(max(1, letters.count))
         let known = Double(words.count(where: englishWords.contains)) / Double(max(1, words.count))
-        if known >= 0.05 && foreignLetters < 0.005 { return kind == .passage ? [englishReader] : english }
+        if known >= 0.05 && foreignLetters < 0.005 { return kind == .passage ? englishReaders : english }
         // Titles and keywords have few such words in any language, so the validation rows decide.
         return foreignLetters < 0.005 ? [multilingual, english[0]] : [multilingual]
     }

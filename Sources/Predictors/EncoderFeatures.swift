@@ -35,7 +35,7 @@ struct EncoderFeatures: Sendable {
             let read = groups.map(checkpoint.input)
             return Tokens(sequences: read.map(\.input), isTruncated: read.contains(where: \.isTruncated))
         case .words, .passage:
-            let windows = checkpoint.windows(over: example.words.map(\.text), question: example.texts.dropLast().first)
+            let windows = checkpoint.windows(over: example.spacedWords, question: example.texts.dropLast().first)
             var positions: [Int] = windows.positions.map(\.lowerBound)
             if input == .passage { positions = [0, 0] + windows.positions.flatMap { [$0.lowerBound, $0.upperBound] } }
             return Tokens(sequences: windows.inputs, positions: positions, isTruncated: windows.isTruncated)

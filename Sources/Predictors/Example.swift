@@ -15,6 +15,13 @@ struct Example: Sendable {
         words = kind == .entities || kind == .passage ? Word.all(in: texts[texts.count - 1]) : []
     }
 
+    /// The words, each with a space before it unless it is the first or touches the previous one.
+    var spacedWords: [String] {
+        words.enumerated().map { index, word in
+            index > 0 && words[index - 1].range.upperBound < word.range.lowerBound ? " " + word.text : word.text
+        }
+    }
+
     /// The row in parts of at most 400 words, which bounds the memory of training; of a passage only the part around the answer.
     func parts(for kind: Target.Kind) -> [Example] {
         let most = 400

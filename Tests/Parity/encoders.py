@@ -17,8 +17,8 @@ from typing import Any
 
 import torch
 from sentence_transformers import SentenceTransformer
-from tokenizers import Tokenizer, models, normalizers, pre_tokenizers, processors
-from transformers import BertConfig, BertModel, DistilBertConfig, DistilBertModel, PreTrainedModel
+from tokenizers import Tokenizer, decoders, models, normalizers, pre_tokenizers, processors
+from transformers import BertConfig, BertModel, DistilBertConfig, DistilBertModel, PreTrainedModel, RobertaConfig, RobertaModel
 
 FIXTURES = Path(__file__).parent.parent / "ParityTests/Fixtures/encoders"
 
@@ -92,28 +92,43 @@ def unigram() -> Tokenizer:
     return tokenizer
 
 
+def byte_pairs() -> Tokenizer:
+    special = ["<s>", "<pad>", "</s>", "<unk>"]
+    merges = [("Ġ", "c"), ("a", "r"), ("Ġc", "ar"), ("Ġcar", "d"), ("'", "s"), ("'", "t"), (")", "."), ("a", "a")]
+    pieces = special + sorted(pre_tokenizers.ByteLevel.alphabet()) + [left + right for left, right in merges]
+    tokenizer = Tokenizer(models.BPE({piece: index for index, piece in enumerate(pieces)}, merges))
+    tokenizer.pre_tokenizer = pre_tokenizers.ByteLevel(add_prefix_space=False)
+    tokenizer.post_processor = processors.RobertaProcessing(("</s>", 2), ("<s>", 0), add_prefix_space=False)
+    tokenizer.decoder = decoders.ByteLevel()
+    tokenizer.add_special_tokens(special)
+    return tokenizer
+
+
 def write(file: Path, value: object) -> None:
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_text(json.dumps(value) + "\n")
 
 
-def network(vocabulary: int, is_distilled: bool) -> PreTrainedModel:
-    if is_distilled:
+def network(vocabulary: int, name: str) -> PreTrainedModel:
+    if name == "distilbert":
         sizes = {"dim": 12, "hidden_dim": 20, "n_layers": 2, "n_heads": 3, "max_position_embeddings": 48}
         return DistilBertModel(DistilBertConfig(vocab_size=vocabulary, **sizes))
     sizes = {"hidden_size": 12, "intermediate_size": 20, "num_hidden_layers": 2, "num_attention_heads": 3, "max_position_embeddings": 48}
+    if name == "roberta":
+        return RobertaModel(RobertaConfig(vocab_size=vocabulary, type_vocab_size=1, **sizes))
     return BertModel(BertConfig(vocab_size=vocabulary, **sizes))
 
 
-def make_encoder(folder: Path, tokenizer: Tokenizer, pooling: str, is_distilled: bool) -> None:
+def make_encoder(folder: Path, tokenizer: Tokenizer, pooling: str) -> None:
     """A random encoder in the layout of the published ones."""
     torch.manual_seed(1)
-    model = network(tokenizer.get_vocab_size(), is_distilled)
+    model = network(tokenizer.get_vocab_size(), folder.name)
     for name, parameter in model.named_parameters():
         parameter.data.normal_(1.0 if name.lower().endswith("norm.weight") else 0.0, 0.4)
     model.save_pretrained(folder, state_dict=model.state_dict() | {"embeddings.position_ids": torch.arange(48)[None]})
     tokenizer.save(str(folder / "tokenizer.json"), pretty=False)
-    write(folder / "tokenizer_config.json", {"tokenizer_class": "PreTrainedTokenizerFast", "pad_token": tokenizer.id_to_token(0)})
+    padding = tokenizer.id_to_token(model.config.pad_token_id)
+    write(folder / "tokenizer_config.json", {"tokenizer_class": "PreTrainedTokenizerFast", "pad_token": padding})
     modules = enumerate([("", "Transformer"), ("1_Pooling", "Pooling")])
     write(
         folder / "modules.json",
@@ -148,8 +163,9 @@ def code_points() -> list[str]:
 
 def make(root: Path, token_texts: list[str]) -> None:
     encoders = [("wordpiece", word_piece(), "mean"), ("unigram", unigram(), "cls"), ("distilbert", word_piece(), "mean")]
+    encoders.append(("roberta", byte_pairs(), "mean"))
     for name, tokenizer, pooling in encoders:
-        make_encoder(root / name, tokenizer, pooling, is_distilled=name == "distilbert")
+        make_encoder(root / name, tokenizer, pooling)
         record(root / name, TEXTS, token_texts)
 
 

@@ -14,4 +14,14 @@ struct EncoderFeaturesTests {
         let tokens = features.tokens(of: Example(texts: texts, target: nil, kind: .passage))
         #expect(tokens.isTruncated == (words == 13))
     }
+
+    @Test("byte-level tokens of words are those of the whole text, and words may share one")
+    func bytePairs() throws {
+        let checkpoint = try EncoderCheckpoint(folder: PredictorSearchTests.encoder.deletingLastPathComponent().appending(path: "roberta"))
+        let texts = ["x", "a card's (é)."]
+        let windows = checkpoint.windows(over: Example(texts: texts, target: nil, kind: .passage).spacedWords, question: texts[0])
+        #expect(windows.inputs == [checkpoint.input(for: texts).input])
+        // The question stands between <s> and two </s>. The space before the parenthesis is a token of no word.
+        #expect(windows.positions == [4...4, 5...5, 6...6, 6...6, 8...8, 9...10, 11...11, 11...11])
+    }
 }

@@ -104,8 +104,9 @@ struct PredictorSearchTests {
             #expect(try search.run(encoders: [EncoderSource(name: "tiny", folder: Self.encoder)]) == [])
             #expect(
                 trials.map(\.name).filter { !$0.hasPrefix("blend") } == [
-                    "linear model on words", "frozen encoder tiny", "fine-tuned encoder tiny",
+                    "linear model on words", "frozen encoder tiny", "fine-tuned encoder tiny", "fine-tuned encoder tiny, trained longer",
                 ])
+            #expect(trials.compactMap(\.steps) == [60, 180])
             #expect(trials[0].value == 0.95)
             let answers = try await Predictor(folder: folder, cores: Cores(2)).predictions(for: ["a x e i", "u m y q"])
             #expect(answers.map(\.response) == ["ex", "why"])

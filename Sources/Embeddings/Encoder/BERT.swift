@@ -84,9 +84,10 @@ package struct BERT: Sendable {
         self.tables = tables
         self.parameters = parameters
         words = tables.tensor("embeddings.word_embeddings.weight", shape: [architecture.vocabulary, C])
-        positions = tables.tensor("embeddings.position_embeddings.weight", shape: [architecture.positions, C])
+        positions = tables.tensor("embeddings.position_embeddings.weight", shape: [architecture.firstPosition + architecture.positions, C])
         tokenTypes =
-            architecture.isDistilled ? nil : tables.tensor("embeddings.token_type_embeddings.weight", shape: [architecture.tokenTypes, C])
+            architecture.tokenTypes == 0
+            ? nil : tables.tensor("embeddings.token_type_embeddings.weight", shape: [architecture.tokenTypes, C])
         norm = affine("embeddings.LayerNorm", C)
         layers = (0..<architecture.layers).map { "encoder.layer.\($0)." }.map { layer in
             Layer(
@@ -145,7 +146,8 @@ package struct BERT: Sendable {
             let types = sequences.flatMap(\.types).map { min($0, Int32(architecture.tokenTypes - 1)) }
             tokens = tape.add(tokens, tape.embedding(types, table: tokenTypes))
         }
-        var x = normalized(tape.add(tokens, tape.embedding(packed.positions, table: positions)), norm)
+        let places = packed.positions.map { $0 + Int32(architecture.firstPosition) }
+        var x = normalized(tape.add(tokens, tape.embedding(places, table: positions)), norm)
         x = dropout?(x) ?? x
         for layer in layers {
             let all = linear(x, layer.projections)
@@ -173,8 +175,8 @@ package struct BERT: Sendable {
             if hasBias { arrays += names.map { ParameterSpecification($0 + ".bias", shape: [shape[0]], decays: false) } }
         }
         add(["embeddings.word_embeddings"], architecture.vocabulary, C, hasBias: false)
-        add(["embeddings.position_embeddings"], architecture.positions, C, hasBias: false)
-        if !architecture.isDistilled { add(["embeddings.token_type_embeddings"], architecture.tokenTypes, C, hasBias: false) }
+        add(["embeddings.position_embeddings"], architecture.firstPosition + architecture.positions, C, hasBias: false)
+        if architecture.tokenTypes > 0 { add(["embeddings.token_type_embeddings"], architecture.tokenTypes, C, hasBias: false) }
         add(["embeddings.LayerNorm"], C)
         for index in 0..<architecture.layers {
             let layer = "encoder.layer.\(index)."

@@ -1,6 +1,6 @@
 import LanguageModel
 
-/// The sizes of a BERT or DistilBERT model, from its `config.json`.
+/// The sizes of a BERT, DistilBERT or RoBERTa model, from its `config.json`.
 struct BERTArchitecture: Sendable, Hashable, Decodable {
     private enum Key: String, CodingKey {
         case type = "model_type"
@@ -15,6 +15,7 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
         case positions = "max_position_embeddings"
         case tokenTypes = "type_vocab_size"
         case epsilon = "layer_norm_eps"
+        case padding = "pad_token_id"
         case distilledActivation = "activation"
         case distilledWidth = "dim"
         case distilledInnerWidth = "hidden_dim"
@@ -22,15 +23,29 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
         case distilledHeads = "n_heads"
     }
 
-    /// Whether it is DistilBERT (arXiv:1910.01108), which has no token types, and other names for its fields and arrays.
-    let isDistilled: Bool
+    /// A `model_type`.
+    enum Family: String {
+        case bert
+        /// It has no token types, and other names for its fields and arrays (arXiv:1910.01108).
+        case distilbert
+        /// Its positions begin after the id of the padding token (arXiv:1907.11692).
+        case roberta
+
+        /// The start of the names of its classes in transformers.
+        var className: String { self == .distilbert ? "DistilBert" : self == .roberta ? "Roberta" : "Bert" }
+    }
+
+    let family: Family
     let vocabulary: Int
     let width: Int
     /// The width of the feed-forward layers.
     let innerWidth: Int
     let layers: Int
     let heads: Int
+    /// The most tokens of a sequence.
     let positions: Int
+    /// The row of the position embeddings that belongs to a sequence's first token.
+    let firstPosition: Int
     let tokenTypes: Int
     let epsilon: Float
 
@@ -47,8 +62,11 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
             return size
         }
         let type = try fields.required(.type, as: String.self)
-        isDistilled = type == "distilbert"
-        try require(.type, type, toBe: isDistilled ? type : "bert")
+        guard let family = Family(rawValue: type) else {
+            throw fields.refuse(.type, found: type, supported: "distilbert, roberta or bert, as in \(EncoderError.example)")
+        }
+        self.family = family
+        let isDistilled = family == .distilbert
         try require(.distilledActivation, isDistilled ? try fields.optional(.distilledActivation) : nil, toBe: "gelu")
         try require(.activation, try fields.optional(.activation), toBe: "gelu")
         try require(.positionType, try fields.optional(.positionType), toBe: "absolute")
@@ -58,7 +76,11 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
         innerWidth = try size(isDistilled ? .distilledInnerWidth : .innerWidth, 3072, most: 1 << 18)
         layers = try isDistilled ? size(.distilledLayers, 6, most: 256) : size(.layers, 12, most: 256)
         heads = try size(isDistilled ? .distilledHeads : .heads, 12, most: width)
-        positions = try size(.positions, 512, most: 1 << 14)
+        let rows = try size(.positions, 512, most: 1 << 14)
+        let padding: Int = family == .roberta ? try fields.optional(.padding) ?? 1 : -1
+        try fields.check(padding >= -1 && padding < rows - 1, .padding, padding, "from 0 to \(rows - 2)")
+        firstPosition = padding + 1
+        positions = rows - firstPosition
         tokenTypes = isDistilled ? 0 : try size(.tokenTypes, 2, most: 1 << 10)
         try fields.check(width % heads == 0, .heads, heads, "a divisor of hidden_size, \(width)")
         epsilon = Float(try fields.optional(.epsilon, as: Double.self) ?? 1e-12)
@@ -68,26 +90,22 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
     /// The fields of a `config.json` that states these sizes.
     var fields: [String: Any] {
         var fields: [Key: Any] =
-            isDistilled
-            ? [
-                .type: "distilbert", .distilledWidth: width, .distilledInnerWidth: innerWidth, .distilledLayers: layers,
-                .distilledHeads: heads,
-            ]
-            : [
-                .type: "bert", .width: width, .innerWidth: innerWidth, .layers: layers, .heads: heads, .tokenTypes: tokenTypes,
-                .epsilon: epsilon,
-            ]
+            family == .distilbert
+            ? [.distilledWidth: width, .distilledInnerWidth: innerWidth, .distilledLayers: layers, .distilledHeads: heads]
+            : [.width: width, .innerWidth: innerWidth, .layers: layers, .heads: heads, .tokenTypes: tokenTypes, .epsilon: epsilon]
+        fields[.type] = family.rawValue
         fields[.vocabulary] = vocabulary
-        fields[.positions] = positions
+        fields[.positions] = firstPosition + positions
+        if family == .roberta { fields[.padding] = firstPosition - 1 }
         return Dictionary(uniqueKeysWithValues: fields.map { ($0.rawValue, $1) })
     }
 
     /// The prefix of the model's arrays in a checkpoint that was saved with a task head.
-    var headedPrefix: String { isDistilled ? "distilbert." : "bert." }
+    var headedPrefix: String { family.rawValue + "." }
 
     /// The name in this family's checkpoints of the array that BERT names so.
     func storedName(_ name: String) -> String {
-        guard isDistilled else { return name }
+        guard family == .distilbert else { return name }
         let replacements: KeyValuePairs = [
             "encoder.": "transformer.", "self.query": "q_lin", "self.key": "k_lin", "self.value": "v_lin",
             "attention.output.dense": "attention.out_lin", "attention.output.LayerNorm": "sa_layer_norm",

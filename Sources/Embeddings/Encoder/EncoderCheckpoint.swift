@@ -50,26 +50,18 @@ package struct EncoderCheckpoint: Sendable {
 
     /// The tokens of any number of words, in overlapping windows that each begin with the question.
     ///
+    /// A word begins with a space if it follows one in the text.
+    ///
     /// - Returns: The windows; for each word the positions of its tokens in them, counted end to end; and whether the question or a word
     ///   was cut, because it exceeds a quarter of a window.
     package func windows(over words: [String], question: String?) -> (
         inputs: [BERT.Input], positions: [ClosedRange<Int>], isTruncated: Bool
     ) {
         let context = min(configuration.architecture.positions, 512)
-        var isTruncated = false
-        func tokens(of text: String) -> [Int32] {
-            let read = tokenizer.tokens(of: text, most: context / 4, lowercasing: configuration.lowercases)
-            if read.isTruncated { isTruncated = true }
-            return read.ids
-        }
-        let first = question.map(tokens)
-        var ids: [Int32] = []
-        var places: [Range<Int>] = []
-        for word in words {
-            let start = ids.count
-            ids += tokens(of: word)
-            places.append(start..<ids.count)
-        }
+        let asked = question.map { tokenizer.tokens(of: $0, most: context / 4, lowercasing: configuration.lowercases) }
+        let text = tokenizer.tokens(ofWords: words, most: context / 4, lowercasing: configuration.lowercases)
+        let first = asked?.ids
+        let ids = text.ids
         let room = context - (first.map { $0.count + tokenizer.pairSpecialCount } ?? tokenizer.specialCount)
         // A word is read in a window that has at least so many tokens on each side of it.
         let margin = room / 8
@@ -81,12 +73,12 @@ package struct EncoderCheckpoint: Sendable {
             let end = min(ids.count, start + room)
             let window = tokenizer.framed(ids[start..<end], after: first)
             func position(_ index: Int) -> Int { offset + min(window.start + index - start, window.input.ids.count - 1) }
-            let own = places[positions.count...].prefix { end == ids.count || $0.lowerBound < end - margin }
+            let own = text.places[positions.count...].prefix { end == ids.count || $0.lowerBound < end - margin }
             positions += own.map { position($0.lowerBound)...position($0.last ?? $0.lowerBound) }
             inputs.append(window.input)
             offset += window.input.ids.count
             start = end - 2 * margin
         } while positions.count < words.count
-        return (inputs, positions, isTruncated)
+        return (inputs, positions, text.isTruncated || asked?.isTruncated == true)
     }
 }

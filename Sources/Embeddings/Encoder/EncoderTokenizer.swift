@@ -2,20 +2,21 @@ import Foundation
 import LanguageModel
 import Texts
 
-/// The tokenizer of a sentence encoder: BERT's WordPiece, or SentencePiece's Unigram model, read from a `tokenizer.json`.
+/// The tokenizer of a sentence encoder: WordPiece, SentencePiece's Unigram model or byte-level BPE, read from a `tokenizer.json`.
 ///
 /// Token ids agree with the Hugging Face `tokenizers` library, except that a special token which is spelled in a text stays text.
 struct EncoderTokenizer: Sendable {
     private enum Pipeline {
         case wordPiece(BERTWords, WordPiece)
         case unigram(CharacterMap, Metaspace, Unigram)
+        case bytePairs(BPETokenizer)
     }
 
     /// One more than the largest id.
     let vocabularySize: Int
     private let pipeline: Pipeline
     private let framing: TextFraming
-    /// The special tokens between the texts of a pair: one separator for BERT's tokenizer, and two for XLM-RoBERTa's.
+    /// The special tokens between the texts of a pair: one separator for BERT's tokenizer, and two for RoBERTa's.
     private let separators: [Int32]
     /// The token type of a pair's second text.
     private let secondType: Int32
@@ -63,14 +64,21 @@ struct EncoderTokenizer: Sendable {
             }
             let map = try CharacterMap(json: try parts("normalizer", "Precompiled")[0], file: file)
             pipeline = .unigram(map, metaspace, try Unigram(model, vocabulary, file: file))
-        case let type: throw unsupported("model.type", type, "WordPiece, Unigram")
+        case "BPE":
+            vocabulary = try EncoderVocabulary(named: model["vocab"], special: added, file: file)
+            // Tokens are assigned to words by their bytes, which no step may change.
+            _ = try parts("pre_tokenizer", "ByteLevel")
+            _ = try parts("normalizer", JSONValue.null.kind)
+            pipeline = .bytePairs(try BPETokenizer(json: Data(json), name: file))
+        case let type: throw unsupported("model.type", type, "WordPiece, Unigram, BPE")
         }
         framing = try TextFraming(json: document["post_processor"] ?? .null, ids: vocabulary.ids, file: file)
         guard !framing.before.isEmpty else { throw unsupported("post_processor", "a text without a token before it", "TemplateProcessing") }
         vocabularySize = vocabulary.count
         let pair = document["post_processor"]?["pair"]?.array ?? []
         let between = pair.drop { $0["Sequence"] == nil }.dropFirst().prefix { $0["Sequence"] == nil }
-        separators = between.count > 1 ? framing.after + framing.after : framing.after
+        let isDoubled = between.count > 1 || document["post_processor"]?["type"]?.string == "RobertaProcessing"
+        separators = isDoubled ? framing.after + framing.after : framing.after
         secondType = pair.last { $0["Sequence"] != nil }?["Sequence"]?["type_id"]?.integer == 1 ? 1 : 0
     }
 
@@ -110,7 +118,54 @@ struct EncoderTokenizer: Sendable {
                 let parts = word.split(omittingEmptySubsequences: false, whereSeparator: separators.contains)
                 for part in parts.dropFirst(parts[0].isEmpty ? 1 : 0) { ids += model.tokens(of: Array(separators) + part) }
             }
+        case .bytePairs(let model):
+            ids = model.encode(read)
         }
         return (Array(ids.prefix(room)), ids.count > room || start.endIndex < text.endIndex)
+    }
+
+    /// The tokens of a text's words, with the indices of each word's own; a word gets at most `most`.
+    ///
+    /// - Parameter words: Each begins with a space if it follows one in the text.
+    func tokens(ofWords words: [String], most: Int, lowercasing: Bool) -> WordTokens {
+        if case .bytePairs(let model) = pipeline {
+            return WordTokens(joining: lowercasing ? words.map { $0.lowercased() } : words, mostBytes: most, by: model)
+        }
+        var all = WordTokens()
+        for word in words {
+            let own = tokens(of: word, most: most, lowercasing: lowercasing)
+            all.places.append(all.ids.count..<all.ids.count + own.ids.count)
+            all.ids += own.ids
+            if own.isTruncated { all.isTruncated = true }
+        }
+        return all
+    }
+}
+
+/// The tokens of a text that is divided into words.
+struct WordTokens {
+    var ids: [Int32] = []
+    /// The indices in `ids` of each word's tokens.
+    var places: [Range<Int>] = []
+    /// Whether the end of a word was left out.
+    var isTruncated = false
+}
+
+extension WordTokens {
+    /// Encodes the words as one text, since a byte-level token such as `'s` can belong to several.
+    fileprivate init(joining words: [String], mostBytes: Int, by model: BPETokenizer) {
+        let kept = words.map { String(decoding: $0.utf8.prefix(mostBytes), as: UTF8.self) }
+        let text = kept.joined()
+        self.init(ids: model.encode(text), isTruncated: words.contains { $0.utf8.count > mostBytes })
+        let owners: [Int] = ids.enumerated().flatMap { repeatElement($0.offset, count: model.bytes(of: $0.element).count) }
+        // Some tokenizers put a space before the text.
+        var rest = owners.suffix(text.utf8.count)
+        for word in kept {
+            let own = rest.prefix(word.utf8.count).dropFirst(word.utf8.first == UInt8(ascii: " ") ? 1 : 0)
+            let first: Int = own.first ?? ids.count
+            let end: Int = own.last.map { $0 + 1 } ?? first
+            places.append(first..<end)
+            rest = rest.dropFirst(word.utf8.count)
+        }
     }
 }

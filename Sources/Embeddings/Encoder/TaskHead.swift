@@ -94,7 +94,7 @@ extension EncoderCheckpoint {
         let architecture = configuration.architecture
         let task = input.isModule ? "Model" : input == .words ? "ForTokenClassification" : "ForQuestionAnswering"
         var fields = architecture.fields
-        fields["architectures"] = [(architecture.isDistilled ? "DistilBert" : "Bert") + task]
+        fields["architectures"] = [architecture.family.className + task]
         fields["id2label"] = Dictionary(uniqueKeysWithValues: names.enumerated().map { ("\($0)", $1) })
         fields["label2id"] = Dictionary(zip(names, 0...)) { first, _ in first }
         return fields

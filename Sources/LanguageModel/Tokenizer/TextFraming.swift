@@ -25,10 +25,16 @@ extension TextFraming {
             case "TemplateProcessing":
                 let template = try Self(template: part, ids: ids, file: file)
                 framing = TextFraming(before: template.before + framing.before, after: framing.after + template.after)
+            case "RobertaProcessing":
+                let marks: [Int32] = ["cls", "sep"].compactMap { part[$0]?.array?.first?.string }.compactMap { ids[Spelling($0)] }
+                guard marks.count == 2 else {
+                    throw .malformed(file: file, field: "post_processor.RobertaProcessing", reason: "cls and sep must be tokens")
+                }
+                framing = TextFraming(before: [marks[0]] + framing.before, after: framing.after + [marks[1]])
             case let type:
                 throw .unsupported(
                     file: file, field: "post_processor.type", found: type ?? part.kind,
-                    supported: "null, ByteLevel, TemplateProcessing, or a Sequence of these")
+                    supported: "null, ByteLevel, TemplateProcessing, RobertaProcessing, or a Sequence of these")
             }
         }
         self = framing

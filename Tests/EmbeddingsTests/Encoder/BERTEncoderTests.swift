@@ -88,7 +88,7 @@ struct BERTEncoderTests {
             ("modules.json", "1_Pooling", "../x", "pooling in 1_Pooling"), ("config.json", #""bert""#, #""mpnet""#, "mpnet"),
             ("config.json", #""gelu""#, #""relu""#, "hidden_act"), ("config.json", ": 20", ": 21", "intermediate.dense.weight"),
             ("1_Pooling/config.json", "mean_tokens", "max_tokens", "pooling_mode_max_tokens"),
-            ("1_Pooling/config.json", "false", "true", "mean with cls"), ("tokenizer.json", #""WordPiece""#, #""BPE""#, "model.type"),
+            ("1_Pooling/config.json", "false", "true", "mean with cls"), ("tokenizer.json", #""WordPiece""#, #""WordLevel""#, "model.type"),
             ("tokenizer.json", "BertPreTokenizer", "Whitespace", "pre_tokenizer"),
             ("tokenizer.json", #""special":true"#, #""special":false"#, "added_tokens"),
         ] as [(String, String?, String, String)])
