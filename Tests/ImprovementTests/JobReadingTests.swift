@@ -215,11 +215,12 @@ struct JobReadingTests {
 
     @Test("check takes a small file that improve takes, although its rows imply a verifier")
     func smallFile() async throws {
-        let rows: [String] = (0..<42).map { #"{"question":"q\#($0)","choices":["up","down"],"answer":"\#($0 % 2 == 0 ? "A" : "B")"}"# }
+        let numbers: [Int] = (0..<80).filter { JSONLTask.question("q\($0)", in: "rows.jsonl").split != .heldOut }
+        let rows: [String] = numbers.map { #"{"prompt":"q\#($0)","answer":"It is \#($0).\n#### \#($0)"}"# }
         let file = try scratch.write("rows.jsonl", rows)
         let findings = try await CheckRequest(task: TaskRequest(file)).run()
-        let advised = try await scratch.job("rows.jsonl", rows) { $0.kind = .choices }.job
-        let named = try await CheckRequest(task: TaskRequest(file, verifier: "choice")).run()
+        let advised = try await scratch.job("rows.jsonl", rows) { $0.kind = .numbers }.job
+        let named = try await CheckRequest(task: TaskRequest(file, verifier: "number")).run()
         #expect(findings.refusal == nil)
         #expect(findings.splits[Split.heldOut.rawValue] == advised.answered(.heldOut).count)
         #expect(named.refusal != nil)
