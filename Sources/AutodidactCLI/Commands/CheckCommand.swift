@@ -10,7 +10,7 @@ struct CheckCommand: AsyncParsableCommand {
         commandName: "check", abstract: "Check a file of problems and its verifier, before a run.",
         discussion: """
             It lists every faulty row, and the sizes of the training, held-out and sealed splits. The exit code is 2 if a run would refuse \
-            the file.
+            the file, unless a note says that --kind is enough.
 
             The verifiers, and the responses that each accepts: \(VerifierName.list).
             """)

@@ -145,10 +145,12 @@ struct Arena {
         return TestAnswers(episodes.map(\.verdict), tokens: episodes.reduce(0) { $0 + $1.sampledTokens }, statistics: measured)
     }
 
-    /// The statistics of responses for the measure that ranks; nil if accuracy does.
-    func statistics(of responses: [String], to rows: [Problem]) -> [[Double]]? {
+    /// The statistics of a solver's responses for the measure that ranks; nil if accuracy does.
+    func statistics(of solutions: [Solution], to rows: [Problem]) -> [[Double]]? {
         guard let measure else { return nil }
-        return zip(responses, rows).map { measure.statistics(of: $0, reference: $1.reference, prompt: $1.prompt) }
+        return zip(solutions, rows).map { solution, row in
+            measure.statistics(ofApplied: solution.response, isTruncated: solution.completion.stopReason == .length, to: row)
+        }
     }
 
     /// The task as other commands name it.

@@ -87,7 +87,7 @@ struct SolverContestant: Contestant {
         plan.attempts = attempts
         let solved = try await Evaluator(family: arena.family, settings: EvaluationSettings(), meter: PhaseMeter(clock: arena.clock))
             .solve(rows, as: plan, by: arena.policy)
-        let measured = arena.statistics(of: solved.map { $0.solution.response }, to: rows)
+        let measured = arena.statistics(of: solved.map(\.solution), to: rows)
         return TestAnswers(solved.map(\.verdict), tokens: solved.reduce(0) { $0 + $1.solution.tokens }, statistics: measured)
     }
 }
