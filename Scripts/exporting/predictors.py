@@ -24,18 +24,29 @@ from transformers import AutoModelForQuestionAnswering, AutoModelForTokenClassif
 CARD = "predictor/autodidact-predictor.json"
 
 
+def word_tokens(tokenizer: Any, texts: list[str], is_split: bool) -> tuple[Any, list[int], list[int]]:
+    """The model's input, and the first and the last token of each word of the last text."""
+    text = " ".join(texts[-1].split())
+    words = list(re.finditer(r"[^\W_]+|\S", text))
+    sequence = len(texts) - 1
+    if is_split:
+        tokens = tokenizer(*([first] for first in texts[:-1]), [word[0] for word in words], is_split_into_words=True, return_tensors="pt")
+        places = [tokens.word_to_tokens(0, index, sequence) for index in range(len(words))]
+        return tokens, [place.start for place in places], [place.end - 1 for place in places]
+    tokens = tokenizer(*texts[:-1], text, return_tensors="pt")
+    spans = {index: tokens.token_to_chars(index) for index, part in enumerate(tokens.sequence_ids()) if part == sequence}
+    owned = [[index for index, span in spans.items() if span.start < word.end() and span.end > word.start()] for word in words]
+    return tokens, [indices[0] for indices in owned], [indices[-1] for indices in owned]
+
+
 def word_logits(folder: Path, is_passage: bool, rows: list[list[str]]) -> list[Any]:
     """The logits at each word's first token; for a passage, those of start and end, after those of no answer."""
     tokenizer = AutoTokenizer.from_pretrained(folder)
     model = (AutoModelForQuestionAnswering if is_passage else AutoModelForTokenClassification).from_pretrained(folder)
     found = []
     for texts in rows:
-        words = re.findall(r"[^\W_]+|\S", texts[-1])
-        tokens = tokenizer(*([text] for text in texts[:-1]), words, is_split_into_words=True, return_tensors="pt")
-        places = [tokens.word_to_tokens(0, index, len(texts) - 1) for index in range(len(words))]
+        tokens, firsts, lasts = word_tokens(tokenizer, texts, is_split=model.config.model_type != "roberta")
         output = model(**tokens)
-        firsts = [place.start for place in places]
-        lasts = [place.end - 1 for place in places]
         if is_passage:
             found.append(torch.stack([output.start_logits[0, [0, *firsts]], output.end_logits[0, [0, *lasts]]], 1))
         else:
