@@ -66,7 +66,11 @@ struct FineTuning {
     /// Trains with a rate that falls linearly to zero, and returns the number of steps.
     ///
     /// The pace of the warm-up decides that number. If the machine slows down later, training ends when no time is left.
-    func run(on examples: [Example], key: SeedTree, secondsLeft: () -> Double) throws -> Int {
+    /// - Parameter goesOn: Gets the steps so far after each pass but the last, at most once in 100 steps; false ends the training.
+    func run(
+        on examples: [Example], key: SeedTree, secondsLeft: () -> Double, goesOn: (Int) throws -> Bool = { _ in true }
+    ) throws -> Int {
+        let interval = max(100, examples.count / settings.batch)
         let work = LongWork("fine-tuning the encoder", of: 100, isCountedBelow: false)
         defer { work.end() }
         let seconds = secondsLeft()
@@ -88,6 +92,7 @@ struct FineTuning {
                 steps = max(step, Int(min(Double(steps), Double(step) * seconds / max(seconds - secondsLeft(), 1e-9))))
             }
             work.reach(100 * step / steps)
+            if step.isMultiple(of: interval), steps - step >= interval / 2, try !goesOn(step) { break }
         }
         return step
     }

@@ -13,6 +13,17 @@ struct Leaderboard {
         let logits: [[Float]]
         /// The seconds that it takes to answer a row.
         let pace: Double
+
+        /// - Parameter base: The name of the pretrained encoder.
+        init(_ member: Member, kind: String, base: String? = nil, logits: [[Float]], pace: Double = 0) {
+            card = Predictor.Card.Entry(name: base.map { "\(kind) \($0)" } ?? kind, folder: member.folderName, input: member.input)
+            self.kind = kind
+            self.member = member
+            self.logits = logits
+            self.pace = pace
+        }
+
+        var hasDiverged: Bool { !logits.joined().allSatisfy(\.isFinite) }
     }
 
     /// A predictor with its results on the validation rows.
@@ -21,6 +32,8 @@ struct Leaderboard {
         /// The job's primary measure, or the accuracy.
         let value: Double
         let loss: Double
+        /// The loss of each row.
+        let losses: [Double]
         /// The seconds that it takes to answer a row.
         let pace: Double
         /// The contribution of each row to `value`.
@@ -65,17 +78,16 @@ struct Leaderboard {
     }
 
     /// Makes a candidate the best if it is ahead, and returns whether it is.
-    ///
-    /// The measure decides. If the difference is within one standard error, the loss does, which is less noisy.
     mutating func offer(_ candidate: Candidate) -> Bool {
-        if let best {
-            let lead = candidate.value - best.value
-            guard abs(lead) > standardError(of: candidate, against: best) + 1e-9 ? lead > 0 : candidate.loss < best.loss else {
-                return false
-            }
-        }
+        if let best, !prefers(candidate, to: best) { return false }
         best = candidate
         return true
+    }
+
+    /// Whether the first is ahead in the measure; if the difference is within one standard error, the less noisy loss decides.
+    func prefers(_ first: Candidate, to second: Candidate) -> Bool {
+        let lead = first.value - second.value
+        return abs(lead) > standardError(of: first, against: second) + 1e-9 ? lead > 0 : first.loss < second.loss
     }
 
     private func standardError(of first: Candidate, against second: Candidate) -> Double {
@@ -88,7 +100,8 @@ struct Leaderboard {
 
     private func blend(of members: [Entry]) throws -> Blend { try Blend(members.map(\.logits), on: examples, space: space) }
 
-    private func candidate(of members: [Entry]) throws -> Candidate {
+    /// The blend of these models as a candidate, which is not added.
+    func candidate(of members: [Entry]) throws -> Candidate {
         let blend = try blend(of: members)
         var space = space
         var statistics = statistics(of: blend.logits, in: space)
@@ -100,10 +113,12 @@ struct Leaderboard {
         var cards = members.map(\.card)
         for index in cards.indices { cards[index].weight = blend.weights[index] }
         let name = members.count == 1 ? members[0].kind : "blend of \(members.count) models"
+        let losses: [Double] = zip(blend.logits, examples).map { space.loss(of: $0, for: $1).value }
         return Candidate(
             predictor: Predictor(
                 Predictor.Card(name: name, codec: codec, output: space, members: cards), members: members.map(\.member), cores: cores),
-            value: value(of: statistics), loss: blend.loss, pace: members.reduce(0) { $0 + $1.pace }, statistics: statistics)
+            value: value(of: statistics), loss: blend.loss, losses: losses, pace: members.reduce(0) { $0 + $1.pace }, statistics: statistics
+        )
     }
 
     private func statistics(of logits: [[Float]], in space: OutputSpace) -> [[Double]] {

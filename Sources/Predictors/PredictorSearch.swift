@@ -47,6 +47,8 @@ package struct PredictorSearch {
         let loss: Double
         /// Whether it lowered the best predictor's loss by one percent, alone or in a blend.
         let hasGained: Bool
+        /// The steps of its best checkpoint, if a later one has overfitted.
+        let overfitsAfter: Int?
     }
 
     /// The training rows that have a target, in random order.
@@ -137,7 +139,7 @@ package struct PredictorSearch {
         let rows = firstExamples(positions: Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))))
         if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
         let model = WordModel(training: rows, in: space)
-        try enter(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits), began: 0)
+        try enter(Leaderboard.Entry(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits)), began: 0)
     }
 
     /// Fits a head to a frozen encoder; nil if the time is too short, for an optional one to read all rows.
@@ -178,7 +180,8 @@ package struct PredictorSearch {
                 try board.loss(of: logits(under: $0))
             }
         let validated = logits(under: head)
-        try enter(.encoder(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace, began: began)
+        let entry = Leaderboard.Entry(.encoder(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace)
+        try enter(entry, began: began)
         return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)
     }
 
@@ -192,7 +195,9 @@ package struct PredictorSearch {
             let enough = affordable.firstIndex { $0 >= (isFirst ? 2 : 1.5) * Double(examples.count) }
             guard let index = enough ?? (isFirst ? starts.firstIndex { $0.pace <= 1.3 * fastest } : nil) else { break }
             let start = starts.remove(at: index)
-            let settings = FineTuning.Settings(for: start.features, kind: space.kind, rows: examples.count)
+            var settings = FineTuning.Settings(for: start.features, kind: space.kind, rows: examples.count)
+            // With a rate that decays to zero, twice the steps move the weights about as far as that checkpoint's did.
+            if let steps = runs.compactMap(\.overfitsAfter).min() { settings.mostSteps = min(settings.mostSteps, 2 * steps) }
             guard affordable[index] >= Double(2 * FineTuning.warmUp * settings.batch) else {
                 if isFirst { notes.append("the time is too short to fine-tune an encoder; more --time may gain") }
                 break
@@ -204,7 +209,8 @@ package struct PredictorSearch {
 
     /// Repeats the best fine-tuning with up to three times its steps, since small files need many passes (arXiv:2006.04884).
     private mutating func lengthenBest(of runs: [Run]) throws {
-        guard !isSolved, let best = runs.filter({ $0.loss < $0.start.loss }).min(by: { $0.loss < $1.loss }) else { return }
+        guard !isSolved, runs.allSatisfy({ $0.overfitsAfter == nil }) else { return }
+        guard let best = runs.filter({ $0.loss < $0.start.loss }).min(by: { $0.loss < $1.loss }) else { return }
         var settings = best.settings
         guard affordableRows(from: best.start) >= 1.5 * Double(settings.mostSteps * settings.batch) else { return }
         settings.mostSteps *= 3
@@ -218,27 +224,37 @@ package struct PredictorSearch {
         let began = elapsed()
         let before = board.best?.loss ?? .infinity
         let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)
-        let steps = try tuning.run(on: examples, key: key(named: name)) { secondsLeft(pace: start.pace) }
-        let member = Member.encoder(tuning.encoder, tuning.head)
-        let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
-        try enter(member, kind: "fine-tuned encoder", base: name, logits: logits, pace: start.pace, steps: steps, began: began)
-        let loss = logits.joined().allSatisfy(\.isFinite) ? try board.loss(of: logits) : .infinity
-        return Run(start: start, settings: settings, loss: loss, hasGained: board.best?.loss ?? .infinity <= 0.99 * before)
+        var stopping = EarlyStopping()
+        func validate(afterSteps steps: Int) throws -> Bool {
+            let member = Member.encoder(tuning.encoder, tuning.head)
+            let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
+            let entry = Leaderboard.Entry(member, kind: "fine-tuned encoder", base: name, logits: logits, pace: start.pace)
+            if !entry.hasDiverged { try stopping.add(entry, afterSteps: steps, on: board) }
+            return !stopping.hasOverfitted
+        }
+        let steps = try tuning.run(on: examples, key: key(named: name), secondsLeft: { secondsLeft(pace: start.pace) }, goesOn: validate)
+        if !stopping.hasOverfitted { _ = try validate(afterSteps: steps) }
+        guard let chosen = stopping.chosen, chosen.steps == steps || stopping.hasOverfitted else {
+            notes.append("the fine-tuned encoder \(name) diverged, and is left out")
+            return Run(start: start, settings: settings, loss: .infinity, hasGained: false, overfitsAfter: nil)
+        }
+        try enter(chosen.entry, steps: chosen.steps, began: began)
+        return Run(
+            start: start, settings: settings, loss: chosen.result.loss, hasGained: board.best?.loss ?? .infinity <= 0.99 * before,
+            overfitsAfter: stopping.hasOverfitted ? chosen.steps : nil)
     }
 
     /// Reports a model, and the blend that it improves.
-    private mutating func enter(
-        _ member: Member, kind: String, base: String? = nil, logits: [[Float]], pace: Double = 0, steps: Int? = nil, began: Double
-    ) throws {
-        let name = base.map { "\(kind) \($0)" } ?? kind
-        guard logits.joined().allSatisfy(\.isFinite) else { return notes.append("the \(name) diverged, and is left out") }
+    private mutating func enter(_ entry: Leaderboard.Entry, steps: Int? = nil, began: Double) throws {
+        let name = entry.card.name
+        if entry.hasDiverged { return notes.append("the \(name) diverged, and is left out") }
         let trained = elapsed()
-        let card = Predictor.Card.Entry(name: name, folder: member.folderName, input: member.input)
-        let added = try board.add(Leaderboard.Entry(kind: kind, card: card, member: member, logits: logits, pace: pace))
-        let trial = Trial(name: name, value: added.alone.value, n: logits.count, seconds: trained - began, steps: steps)
+        let rows = board.examples.count
+        let added = try board.add(entry)
+        let trial = Trial(name: name, value: added.alone.value, n: rows, seconds: trained - began, steps: steps)
         try found(trial, board.offer(added.alone) ? added.alone.predictor : nil)
         guard let blend = added.blend else { return }
-        let blended = Trial(name: blend.predictor.name, value: blend.value, n: logits.count, seconds: elapsed() - trained, steps: nil)
+        let blended = Trial(name: blend.predictor.name, value: blend.value, n: rows, seconds: elapsed() - trained, steps: nil)
         try found(blended, board.offer(blend) ? blend.predictor : nil)
     }
 
