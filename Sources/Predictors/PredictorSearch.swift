@@ -210,7 +210,7 @@ package struct PredictorSearch {
     /// Repeats the best fine-tuning with up to three times its steps, since small files need many passes (arXiv:2006.04884).
     private mutating func lengthenBest(of runs: [Run]) throws {
         guard !isSolved, runs.allSatisfy({ $0.overfitsAfter == nil }) else { return }
-        guard let best = runs.filter({ $0.loss < $0.start.loss }).min(by: { $0.loss < $1.loss }) else { return }
+        guard let best = runs.min(by: { $0.loss < $1.loss }), best.loss.isFinite else { return }
         var settings = best.settings
         guard affordableRows(from: best.start) >= 1.5 * Double(settings.mostSteps * settings.batch) else { return }
         settings.mostSteps *= 3
