@@ -183,7 +183,10 @@ extension JSONGrammar {
         // A placeholder, because the rule is recursive.
         let expression = text("")
         let bracketed = sequence([text("("), gap, expression, gap, text(")")])
-        let operand = sequence([oneOf(["", "-", "−"]), choice([decimal(marks: ["."]), bracketed])])
+        let function = oneOf(["gcd", "GCD", "lcm", "LCM", "mod", "Mod", "MOD", "floor", "Floor", "FLOOR", "ceil", "Ceil", "CEIL"])
+        let arguments = sequence([gap, expression, repeated(sequence([gap, text(","), gap, expression]), 0 ... .max), gap])
+        let call = sequence([function, choice([sequence([text("("), arguments, text(")")]), sequence([text("["), arguments, text("]")])])])
+        let operand = sequence([oneOf(["", "-", "−"]), choice([decimal(marks: ["."]), bracketed, call])])
         let operation = sequence([gap, oneOf(["+", "-", "−", "*", "×", "·", "/", "÷", "^"]), gap, operand])
         let operations = repeated(operation, 0 ... .max)
         grammar.define(expression, as: .sequence([operand, operations]))
