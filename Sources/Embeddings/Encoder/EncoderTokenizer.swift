@@ -16,10 +16,7 @@ struct EncoderTokenizer: Sendable {
     let vocabularySize: Int
     private let pipeline: Pipeline
     private let framing: TextFraming
-    /// The special tokens between the texts of a pair: one separator for BERT's tokenizer, and two for RoBERTa's.
-    private let separators: [Int32]
-    /// The token type of a pair's second text.
-    private let secondType: Int32
+    private let pair: PairFraming
 
     /// The characters of a text that are read for each token of the context, which bounds the cost of any text.
     static let charactersPerToken = 64
@@ -72,28 +69,25 @@ struct EncoderTokenizer: Sendable {
             pipeline = .bytePairs(try BPETokenizer(json: Data(json), name: file))
         case let type: throw unsupported("model.type", type, "WordPiece, Unigram, BPE")
         }
-        framing = try TextFraming(json: document["post_processor"] ?? .null, ids: vocabulary.ids, file: file)
+        let processor: JSONValue = document["post_processor"] ?? .null
+        framing = try TextFraming(json: processor, ids: vocabulary.ids, file: file)
         guard !framing.before.isEmpty else { throw unsupported("post_processor", "a text without a token before it", "TemplateProcessing") }
         vocabularySize = vocabulary.count
-        let pair = document["post_processor"]?["pair"]?.array ?? []
-        let between = pair.drop { $0["Sequence"] == nil }.dropFirst().prefix { $0["Sequence"] == nil }
-        let isDoubled = between.count > 1 || document["post_processor"]?["type"]?.string == "RobertaProcessing"
-        separators = isDoubled ? framing.after + framing.after : framing.after
-        secondType = pair.last { $0["Sequence"] != nil }?["Sequence"]?["type_id"]?.integer == 1 ? 1 : 0
+        pair = PairFraming(json: processor, separator: framing.after)
     }
 
     /// The number of special tokens around every text.
     var specialCount: Int { framing.before.count + framing.after.count }
 
     /// The number of special tokens around and within a pair.
-    var pairSpecialCount: Int { specialCount + separators.count }
+    var pairSpecialCount: Int { specialCount + pair.separators.count }
 
     /// Puts the special tokens around a text, or around a pair that ends with it, and returns the position of that text too.
     func framed(_ text: some Collection<Int32>, after first: [Int32]? = nil) -> (input: BERT.Input, start: Int) {
         var input = BERT.Input()
-        input.append(framing.before + (first.map { $0 + separators } ?? []), type: 0)
+        input.append(framing.before + (first.map { $0 + pair.separators } ?? []), type: 0)
         let start = input.ids.count
-        input.append(Array(text) + framing.after, type: first == nil ? 0 : secondType)
+        input.append(Array(text) + framing.after, type: first == nil ? 0 : pair.secondType)
         return (input, start)
     }
 
@@ -139,6 +133,25 @@ struct EncoderTokenizer: Sendable {
             if own.isTruncated { all.isTruncated = true }
         }
         return all
+    }
+}
+
+/// The way in which a tokenizer joins the two texts of a pair.
+private struct PairFraming: Sendable {
+    /// The special tokens between the texts: one separator for BERT's tokenizer, and two for RoBERTa's.
+    let separators: [Int32]
+    /// The token type of the second text.
+    let secondType: Int32
+
+    /// Reads a `post_processor` that `TextFraming` has accepted.
+    init(json: JSONValue, separator: [Int32]) {
+        let processors: [JSONValue] = json["processors"]?.array ?? [json]
+        let isRoberta = processors.contains { $0["type"]?.string == "RobertaProcessing" }
+        let templates: [[JSONValue]] = processors.compactMap { $0["pair"]?.array }
+        let pieces: [JSONValue] = templates.last ?? []
+        let between = pieces.drop { $0["Sequence"] == nil }.dropFirst().prefix { $0["Sequence"] == nil }
+        separators = isRoberta || between.count > 1 ? separator + separator : separator
+        secondType = pieces.last { $0["Sequence"] != nil }?["Sequence"]?["type_id"]?.integer == 1 ? 1 : 0
     }
 }
 
