@@ -14,16 +14,16 @@ struct JobRowReader {
     /// The facts that hold for a whole file, such as its decimal sign and whether choices count from 0.
     func reading(of file: RowFile, first rows: [JobFields]) throws(TaskFileError) -> RowReading {
         let answer = header.columns.answer.flatMap { column in rows.lazy.compactMap { $0.name(of: column) }.first }
-        var reading: RowReading
-        do { reading = try RowReading(of: file, fields: RowFields(prompt: "prompt", answer: answer), verifier: verifier) } catch {
+        // A job's columns may have names that a task file's cannot.
+        func answers() -> [JSONNode] {
+            let stated = rows.filter { missing?.mark(in: $0) == nil }
+            return stated.compactMap { header.columns.readableAnswer(in: $0)?.value }
+        }
+        do {
+            return try RowReading(of: file, fields: RowFields(prompt: "prompt", answer: answer), verifier: verifier, answers: answers)
+        } catch {
             throw TaskFileError(file: file.name, fault: error)
         }
-        if verifier is LabelSetVerifier {
-            // A job's columns may have names that a task file's cannot.
-            let stated = rows.filter { missing?.mark(in: $0) == nil }
-            reading.vectorWidth = MultiHotVector.width(of: stated.compactMap { header.columns.readableAnswer(in: $0)?.value })
-        }
-        return reading
     }
 
     /// The row; nil if it has no prompt.

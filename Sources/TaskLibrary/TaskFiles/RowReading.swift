@@ -13,14 +13,16 @@ struct RowReading: Sendable {
     let numbers: NumberStyle
     private(set) var census = ChoiceCensus()
     /// The number of labels, if the answers are sets that are written as multi-hot vectors.
-    var vectorWidth: Int?
+    private(set) var vectorWidth: Int?
 
     /// - Parameters:
     ///   - verifier: The verifier of the rows; nil to infer it from their fields.
     ///   - runner: The runner of programs, in case the rows ask for programs.
+    ///   - answers: Returns the answers that decide `vectorWidth`; nil for a sample of the file's.
     /// - Throws: `noRule` if no verifier can be inferred, `unclearPlaces` if indices may begin at 0 or at 1, `unclearNumber`.
     init(
-        of file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil
+        of file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil,
+        answers: (() -> [JSONNode])? = nil
     ) throws(TaskFileFault) {
         self.fields = fields
         numbers = verifier is ScoreVerifier ? file.numbers.ofScores : file.numbers
@@ -53,7 +55,10 @@ struct RowReading: Sendable {
             }
         }
         try checkNumbers(of: file)
-        if self.verifier is LabelSetVerifier { vectorWidth = MultiHotVector.width(of: sampledAnswers(of: file)) }
+        if self.verifier is LabelSetVerifier {
+            let stated: [JSONNode] = if let answers { answers() } else { sampledAnswers(of: file) }
+            vectorWidth = MultiHotVector.width(of: stated)
+        }
         guard self.verifier.readsChoices else { return }
         var field: String?
         for row in file.rows {

@@ -72,6 +72,22 @@ struct ReferenceVerifierTests {
         try await expect(LabelSetVerifier(), #""0,1,0""#, ["1,0,0": 0, "[0, 1, 0]": 1])
     }
 
+    @Test("unreadable rows among multi-hot vectors are reported with their lines, and the others stay vectors")
+    func unreadableAmongVectors() throws {
+        let rows = """
+            {"prompt": "a", "answer": [0, 1]}
+            {"prompt": "b", "answer": [1, 0]}
+            {"prompt": "c", "answer": [1, ?]}
+            {"answer": [1, 1]}
+            {"prompt": "e"}
+            """
+        let (task, faults) = try JSONLTask.examine(RowFile(Array(rows.utf8), named: "rows.jsonl"), verifier: LabelSetVerifier())
+        let lines: [Int] = faults.compactMap(\.line)
+        let references: [String] = task.problems.map { $0.problem.reference.replacing(" ", with: "") }
+        #expect(lines == [3, 4, 5])
+        #expect(references == ["[0,1]", "[1,0]"])
+    }
+
     @Test("an object may have the flags that a column may have")
     func flags() async throws { try await expect(LabelSetVerifier(), #"{"a": "WAHR", "b": "x", "c": "no"}"#, ["a, b": 1]) }
 
