@@ -31,13 +31,15 @@ struct Leaderboard {
         let predictor: Predictor
         /// The job's primary measure, or the accuracy.
         let value: Double
-        let loss: Double
         /// The loss of each row.
         let losses: [Double]
         /// The seconds that it takes to answer a row.
         let pace: Double
         /// The contribution of each row to `value`.
         fileprivate let statistics: [[Double]]
+
+        /// The mean loss.
+        var loss: Double { losses.reduce(0, +) / Double(max(1, losses.count)) }
     }
 
     let examples: [Example]
@@ -61,8 +63,8 @@ struct Leaderboard {
     /// The validation loss of a model's logits at their best temperature.
     func loss(of logits: [[Float]]) throws -> Double { try Blend([logits], on: examples, space: space).loss }
 
-    /// Adds a model, and returns it as a candidate, with a blend if it improves one.
-    mutating func add(_ entry: Entry) throws -> (alone: Candidate, blend: Candidate?) {
+    /// Adds a model, and returns the blend that it improves; nil if there is none.
+    mutating func add(_ entry: Entry) throws -> Candidate? {
         entries.append(entry)
         var kept = entries
         var loss = try blend(of: kept).loss
@@ -74,7 +76,7 @@ struct Leaderboard {
             loss = without
         }
         let isNew = kept.count > 1 && kept.last?.card.folder == entry.card.folder
-        return (try candidate(of: [entry]), isNew ? try candidate(of: kept) : nil)
+        return isNew ? try candidate(of: kept) : nil
     }
 
     /// Makes a candidate the best if it is ahead, and returns whether it is.
@@ -117,8 +119,7 @@ struct Leaderboard {
         return Candidate(
             predictor: Predictor(
                 Predictor.Card(name: name, codec: codec, output: space, members: cards), members: members.map(\.member), cores: cores),
-            value: value(of: statistics), loss: blend.loss, losses: losses, pace: members.reduce(0) { $0 + $1.pace }, statistics: statistics
-        )
+            value: value(of: statistics), losses: losses, pace: members.reduce(0) { $0 + $1.pace }, statistics: statistics)
     }
 
     private func statistics(of logits: [[Float]], in space: OutputSpace) -> [[Double]] {

@@ -224,36 +224,43 @@ package struct PredictorSearch {
         let began = elapsed()
         let before = board.best?.loss ?? .infinity
         let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)
+        let kind = "fine-tuned encoder"
         var stopping = EarlyStopping()
         func validate(afterSteps steps: Int) throws -> Bool {
             let member = Member.encoder(tuning.encoder, tuning.head)
             let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
-            let entry = Leaderboard.Entry(member, kind: "fine-tuned encoder", base: name, logits: logits, pace: start.pace)
+            let entry = Leaderboard.Entry(member, kind: kind, base: name, logits: logits, pace: start.pace)
             if !entry.hasDiverged { try stopping.add(entry, afterSteps: steps, on: board) }
             return !stopping.hasOverfitted
         }
         let steps = try tuning.run(on: examples, key: key(named: name), secondsLeft: { secondsLeft(pace: start.pace) }, goesOn: validate)
         if !stopping.hasOverfitted { _ = try validate(afterSteps: steps) }
         guard let chosen = stopping.chosen, chosen.steps == steps || stopping.hasOverfitted else {
-            notes.append("the fine-tuned encoder \(name) diverged, and is left out")
+            noteDivergence(of: "\(kind) \(name)")
             return Run(start: start, settings: settings, loss: .infinity, hasGained: false, overfitsAfter: nil)
         }
-        try enter(chosen.entry, steps: chosen.steps, began: began)
+        try enter(chosen.entry, as: chosen.result, steps: chosen.steps, began: began)
         return Run(
             start: start, settings: settings, loss: chosen.result.loss, hasGained: board.best?.loss ?? .infinity <= 0.99 * before,
             overfitsAfter: stopping.hasOverfitted ? chosen.steps : nil)
     }
 
-    /// Reports a model, and the blend that it improves.
-    private mutating func enter(_ entry: Leaderboard.Entry, steps: Int? = nil, began: Double) throws {
-        let name = entry.card.name
-        if entry.hasDiverged { return notes.append("the \(name) diverged, and is left out") }
+    private mutating func noteDivergence(of name: String) { notes.append("the \(name) diverged, and is left out") }
+
+    /// Validates a model and reports it, unless it has diverged.
+    private mutating func enter(_ entry: Leaderboard.Entry, began: Double) throws {
+        if entry.hasDiverged { return noteDivergence(of: entry.card.name) }
+        let alone = try board.candidate(of: [entry])
+        try enter(entry, as: alone, steps: nil, began: began)
+    }
+
+    /// Reports a validated model, and the blend that it improves.
+    private mutating func enter(_ entry: Leaderboard.Entry, as alone: Leaderboard.Candidate, steps: Int?, began: Double) throws {
         let trained = elapsed()
         let rows = board.examples.count
-        let added = try board.add(entry)
-        let trial = Trial(name: name, value: added.alone.value, n: rows, seconds: trained - began, steps: steps)
-        try found(trial, board.offer(added.alone) ? added.alone.predictor : nil)
-        guard let blend = added.blend else { return }
+        let trial = Trial(name: entry.card.name, value: alone.value, n: rows, seconds: trained - began, steps: steps)
+        try found(trial, board.offer(alone) ? alone.predictor : nil)
+        guard let blend = try board.add(entry) else { return }
         let blended = Trial(name: blend.predictor.name, value: blend.value, n: rows, seconds: elapsed() - trained, steps: nil)
         try found(blended, board.offer(blend) ? blend.predictor : nil)
     }
