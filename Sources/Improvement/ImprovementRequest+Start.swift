@@ -102,24 +102,59 @@ extension PreparedJob {
         let opened = try task(host: host).with(maximumTokens: maximumTokens)
         opened.setDeadline(inSeconds: seconds, of: host.environment.world.clock)
         try await host.prepare(judging: opened, backend: backend)
-        try await opened.job.trySolutions(files: files)
+        if let note = try await opened.job.trySolutions(files: files) { host.environment.notify("note: " + note) }
         return opened
     }
 }
 
 extension JobTask {
-    /// Refuses a job whose own solutions fail their tests or the user's program: then these cannot run here, or rows are read wrongly.
-    func trySolutions(files: JobFiles) async throws {
-        let hasOwnProgram = rowVerifier.card.judge == .program
-        guard job.header.kind == .programs || hasOwnProgram, job.header.harness == nil else { return }
+    /// Judges the rows' own answers, and returns a note on the faulty ones; nil if none is found.
+    ///
+    /// - Throws: `BadInput` if most fail their tests or the user's program; `CancellationError`.
+    func trySolutions(files: JobFiles) async throws -> String? {
+        let kind = job.header.kind
+        let card = rowVerifier.card
+        if job.header.harness != nil { return nil }
+        if kind == .programs || card.judge == .program { return try await runFirstSolutions(files: files) }
+        // Queries have run when the rows were read, and preferences are ranked.
+        guard card.judge == .rules, !card.startsProcesses, kind != .queries, kind != .preferences else { return nil }
+        var faults: [(row: Job.Row, reason: String)] = []
+        for problem in problems {
+            try Task.checkCancellation()
+            guard let row = self.row(of: problem) else { continue }
+            for response in row.responses {
+                if let reason = await fault(of: response, to: problem) { faults.append((row: row, reason: reason)) }
+            }
+        }
+        guard let first = faults.first else { return nil }
+        return
+            "\(counted(faults.count, "faulty answer")) kept (\(files.place(of: first.row)): \(first.reason)); correct or delete such rows"
+    }
+
+    /// The fault of a row's own answer; nil if it has none.
+    private func fault(of response: String, to problem: Problem) async -> String? {
+        // The verifier of texts accepts such an answer, since its reference is as empty.
+        if !response.isEmpty && JudgedResponse.said(in: response) == nil {
+            return "a mark such as <think> or </think> makes all of it reasoning"
+        }
+        let verdict = await verifier.verdict(on: response, for: problem)
+        return verdict.isCorrect ? nil : "verifier \(rowVerifier.name.shown) rejects it: \(verdict.feedback.shown)"
+    }
+
+    /// Returns a note if a few of the first solutions fail, and throws if most do: then programs cannot run, or rows are read wrongly.
+    private func runFirstSolutions(files: JobFiles) async throws -> String? {
         var failures: [(row: Job.Row, feedback: String)] = []
         let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)
         for (problem, row) in solved {
             let verdict = await verifier.verdict(on: row.shownAnswer, for: problem)
             if !verdict.isCorrect { failures.append((row, verdict.feedback)) }
         }
-        guard let first = failures.first, 2 * failures.count > solved.count else { return }
-        if hasOwnProgram {
+        guard let first = failures.first else { return nil }
+        guard 2 * failures.count > solved.count else {
+            return "verifier \(rowVerifier.name.shown) rejects \(failures.count) of the first \(solved.count) answers, which are kept "
+                + "(\(files.place(of: first.row)): \(first.feedback.shown)); correct or delete such rows"
+        }
+        if rowVerifier.card.judge == .program {
             throw BadInput(
                 "\(files.place(of: first.row)): verifier \(rowVerifier.name.shown) rejects the answers of this row and of most others "
                     + "(\(first.feedback.shown)); fix it, or write responses that it accepts into a column 'solution'")

@@ -197,6 +197,28 @@ struct JobReadingTests {
         #expect(isNoted == (kind == .objects))
     }
 
+    @Test("an answer that ends in a stray mark of reasoning is noted with its line", arguments: [JobKind.text, .toolCalls])
+    func strayMark(kind: JobKind) async throws {
+        var rows: [String] = (0..<60).map { #"{"input":"m\#($0)","output":"Bus \#($0) is late again."}"# }
+        rows[6] = #"{"input":"m6","output":"Bus 6 is late again.\n</think>"}"#
+        let prepared = try await scratch.job("rows.jsonl", rows) { $0.kind = kind }
+        let verifier: any RowVerifier = kind == .text ? TextVerifier() : ToolCallVerifier()
+        let note: String = try await JobTask(prepared.job, verifier: verifier).trySolutions(files: prepared.files) ?? ""
+        #expect(note.hasPrefix("1 faulty answer kept ("))
+        #expect(note.contains("rows.jsonl:7: a mark such as"))
+    }
+
+    @Test("an answer that its verifier rejects is noted with its line, and right ones are not")
+    func rejectedAnswer() async throws {
+        let prepared = try await scratch.job("rows.csv", Self.labelled)
+        var job = prepared.job
+        let clean = try await JobTask(job, verifier: LabelVerifier()).trySolutions(files: prepared.files)
+        #expect(clean == nil)
+        job.rows[3].response = "other"
+        let note: String = try await JobTask(job, verifier: LabelVerifier()).trySolutions(files: prepared.files) ?? ""
+        #expect(note.contains("rows.csv:5: verifier label rejects it"))
+    }
+
     @Test("units, steps, remainders and proportions become one expression, and each loss has its cause")
     func schoolEquations() async throws {
         let cases: [(cells: String, learned: String?)] = [

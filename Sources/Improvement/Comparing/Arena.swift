@@ -112,7 +112,11 @@ struct Arena {
         self.task = task
         if let note = task.prepared?.job.summary(hasGate: false) ?? task.note { environment.notify(note) }
         try await host.prepare(judging: task, backend: backend)
-        if let files = task.prepared?.files { try await task.job.trySolutions(files: files) } else { try await task.trySolutions() }
+        if let files = task.prepared?.files {
+            if let note = try await task.job.trySolutions(files: files) { environment.notify("note: " + note) }
+        } else {
+            try await task.trySolutions()
+        }
         if let unknown = request.levels.first(where: { level in !task.family.card.levels.contains { $0.number == level } }) {
             let known = task.family.card.levels.map { "\($0.number)" }.joined(separator: ", ")
             throw BadInput("--level is \(unknown); allowed: the levels of \(task.family.card.slug): \(known)")
