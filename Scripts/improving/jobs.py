@@ -10,7 +10,7 @@ from pathlib import Path
 from typing import Any, Literal
 
 Row = dict[str, Any]
-Kind = Literal["labels", "sets", "scores", "fields", "entities", "passages", "text", "queries", "sums", "numbers"]
+Kind = Literal["labels", "sets", "scores", "fields", "entities", "passages", "text", "queries", "sums", "numbers", "goals"]
 Answerer = Callable[[list[Row]], list[str]]
 
 # Spaces, and punctuation that is not between two digits.
@@ -34,6 +34,14 @@ class Job:
     @property
     def test(self) -> str:
         return f"{self.train.partition('-')[0]}-test{Path(self.train).suffix}"
+
+    @property
+    def has_database(self) -> bool:
+        return self.kind in ("queries", "goals")
+
+    def missing_file(self, tasks: Path) -> str | None:
+        names = [self.train, self.test] + ([self.database(tasks).name] if self.has_database else [])
+        return next((name for name in names if not (tasks / name).is_file()), None)
 
     def database(self, tasks: Path) -> Path:
         return tasks.resolve() / f"{self.train.partition('-')[0]}.sqlite"
@@ -59,10 +67,7 @@ class Job:
 
     def split(self, rows: list[Row], most: int) -> tuple[list[Row], list[Row]]:
         """Training rows, and validation rows: about 15 % or `most`, if fewer. Rows with the same first input stay together."""
-        by_input: dict[str, list[Row]] = {}
-        for row in rows:
-            by_input.setdefault(row[self.inputs[0]], []).append(row)
-        groups = list(by_input.values())
+        groups = grouped(rows, self.inputs[0])
         random.Random(2).shuffle(groups)
         validation: list[Row] = []
         while len(validation) < min(most, 0.15 * len(rows)):
@@ -105,3 +110,22 @@ JOBS = {
 def read_rows(path: Path) -> list[Row]:
     with path.open(encoding="utf-8", newline="") as file:
         return list(csv.DictReader(file)) if path.suffix == ".csv" else [json.loads(line) for line in file]
+
+
+def write_rows(path: Path, rows: list[Row]) -> None:
+    """Writes JSON lines, or CSV with the columns of the first row."""
+    with path.open("w", encoding="utf-8", newline="") as file:
+        if path.suffix == ".csv":
+            writer = csv.DictWriter(file, list(rows[0]))
+            writer.writeheader()
+            writer.writerows(rows)
+        else:
+            file.writelines(json.dumps(row) + "\n" for row in rows)
+
+
+def grouped(rows: list[Row], column: str) -> list[list[Row]]:
+    """The rows with equal values in a column, in the order of their first occurrence."""
+    groups: dict[str, list[Row]] = {}
+    for row in rows:
+        groups.setdefault(row[column], []).append(row)
+    return list(groups.values())

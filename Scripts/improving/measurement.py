@@ -9,9 +9,10 @@ import shlex
 import shutil
 import subprocess
 import sys
+from collections.abc import Iterable
 from pathlib import Path
 
-from .jobs import Job, Row, read_rows
+from .jobs import Job, Row, read_rows, write_rows
 from .record import OURS, Entry, Record, conditions
 from .scoring import statistics
 
@@ -64,7 +65,7 @@ class Measurement:
     def autodidact(self, name: str, arguments: list[str]) -> Row:
         return self.step(name, [self.options.program, *arguments, "--store", str(self.folder / OURS / "store"), "--json"])
 
-    def improved(self) -> Row:
+    def arguments(self) -> list[str]:
         job = self.job
         arguments = ["improve", str(self.tasks / job.train), "--test", str(self.tasks / job.test), "--time", f"{60 * job.minutes:.0f}s"]
         if job.kind == "queries":
@@ -72,13 +73,16 @@ class Measurement:
         # A named language model has no encoder as its rival.
         if job.reference != "peer":
             arguments += ["--model", job.model]
-        return self.autodidact(f"{OURS}/improve", arguments)
+        return arguments
+
+    def improved(self) -> Row:
+        return self.autodidact(f"{OURS}/improve", self.arguments())
 
     def responses(self, model: str) -> list[str]:
         """The responses of `apply` to the test rows, which it gets without their answers."""
         asked = self.folder / OURS / "test.jsonl"
         answered = self.folder / OURS / f"{model}.jsonl"
-        asked.write_text("".join(json.dumps(row) + "\n" for row in self.job.questions(self.rows)), encoding="utf-8")
+        write_rows(asked, self.job.questions(self.rows))
         self.autodidact(f"{OURS}/apply-{model}", ["apply", model, str(asked), "--output", str(answered)])
         responses = ["" if row["response"] is None else row["response"] for row in read_rows(answered)]
         return [response if isinstance(response, str) else json.dumps(response) for response in responses]
@@ -129,3 +133,14 @@ class Measurement:
         for score in [result["after"], result["before"], *result["baselines"]]:
             print(f"| {score['name']} | {points(score['accuracy'])} | {score['n']} | {points(score.get('difference'))} |")
         print(flush=True)
+
+
+def run_all(measurements: Iterable[Measurement]) -> list[str]:
+    """Runs each measurement even if an earlier one fails, and returns the error messages."""
+    failures = []
+    for measurement in measurements:
+        try:
+            measurement.run()
+        except subprocess.CalledProcessError as error:
+            failures.append(f"error: {shlex.join(error.cmd)} ended with exit code {error.returncode}")
+    return failures

@@ -113,6 +113,8 @@ def row_statistics(job: Job, row: Row, response: str, tasks: Path) -> dict[str, 
         case "queries":
             result = query_result(job.database(tasks), response)
             return {"accuracy": [int(result is not None and result == query_result(job.database(tasks), wanted))]}
+        case "goals":
+            return {"accuracy": [int({said.strip() for said in response.split(", ")} == set(wanted))]}
         case "sums":
             return {"accuracy": [int(math.isclose(computed(response), float(row["answer"]), abs_tol=1e-3))]}
     raise ValueError(f"{job.train}: jobs of {job.kind} are scored only by improve itself")

@@ -10,8 +10,6 @@ import http.client
 import json
 import subprocess
 import tempfile
-import urllib.parse
-from collections.abc import Iterator
 from dataclasses import asdict, dataclass
 from pathlib import Path
 
@@ -20,6 +18,7 @@ from transformers import AutoTokenizer
 
 from .jobs import JOBS, Job, Row, read_rows
 from .scoring import interval
+from .serving import served
 
 INSTRUCTION = "Answer."
 VALIDATION_TOKENS = 8_000
@@ -52,7 +51,7 @@ class Trial:
         """The seconds of training on so many tokens, and the loss and number of tokens of each validation row's answer."""
         with tempfile.TemporaryDirectory() as folder:
             seconds = self.learn(arm, 16 * max(1, round(tokens / self.row_tokens / 16)), Path(folder))
-            with self.server(Path(folder)) as address:
+            with served(self.program, Path(folder) / "store", "model") as address:
                 return {"seconds": round(seconds), "losses": [self.loss(row, address) for row in self.validation]}
 
     def learn(self, arm: Arm, rows: int, folder: Path) -> float:
@@ -65,18 +64,6 @@ class Trial:
         words += [f"recipe.sequencesPerStep={arm.batch}", f"recipe.steps={rows // arm.batch}", "retention.tasks=", "maximumTokens=4"]
         words += ["evaluation.problems=1", "evaluation.samplesPerProblem=1", "evaluation.sealedProblems=0"]
         return float(json.loads(subprocess.run(words, check=True, stdout=subprocess.PIPE).stdout)["seconds"]["train"])
-
-    @contextlib.contextmanager
-    def server(self, folder: Path) -> Iterator[str]:
-        words = [self.program, "serve", "last", "--store", str(folder / "store"), "--name", "model", "--listen", "0", "--json"]
-        with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as server:
-            try:
-                line = next((line for line in server.stdout or [] if "http://" in line), None)
-                if line is None:
-                    raise SystemExit("error: the server did not start")
-                yield urllib.parse.urlsplit(line[line.index("http://") :]).netloc
-            finally:
-                server.terminate()
 
     def loss(self, row: Row, address: str) -> tuple[float, int]:
         messages = [{"role": "system", "content": INSTRUCTION}, {"role": "user", "content": row[self.job.inputs[0]]}]

@@ -1,0 +1,101 @@
+"""The settings of the self-teaching benchmark, and the rows that each of their arms gets."""
+
+import json
+import random
+import sqlite3
+import subprocess
+import sys
+import tempfile
+from contextlib import closing
+from dataclasses import dataclass, replace
+from pathlib import Path
+
+from .jobs import JOBS, Job, Row, grouped, read_rows, write_rows
+
+GIVEN = "given"
+TAUGHT = "taught"
+ALL = "all"
+ARMS = (GIVEN, TAUGHT, ALL)
+AGENT = Path(__file__).resolve().parents[2] / "Examples/DatabaseAgent"
+VALIDATION_ROWS = 1000
+
+
+@dataclass(frozen=True)
+class Setting:
+    """A job of which only `given` rows keep their answer, or that many for each label."""
+
+    job: Job
+    given: int
+
+    def write(self, arm: str, seed: int, tasks: Path, folder: Path, validates: bool) -> None:
+        """Makes a folder of tasks for one arm; if it `validates`, a part of the training file replaces the test file."""
+        train = self.job.learnable(tasks)
+        if validates:
+            train, test = self.job.split(train, VALIDATION_ROWS)
+            if self.job.kind == "text":
+                test = [group[0] | {"references": [row[self.job.answer] for row in group]} for group in grouped(test, self.job.inputs[0])]
+        else:
+            test = read_rows(tasks / self.job.test)
+        folder.mkdir(parents=True, exist_ok=True)
+        database = self.job.database(tasks)
+        if self.job.has_database:
+            self.job.database(folder).write_bytes(database.read_bytes())
+        if self.job.kind == "goals":
+            train = goals(train, database)
+            test = [self.hidden(row, database) for row in goals(test, database)]
+        given, others = self.drawn(train, random.Random(seed), database)
+        write_rows(folder / self.job.train, {GIVEN: given, TAUGHT: given + others, ALL: train}[arm])
+        write_rows(folder / self.job.test, test)
+
+    def drawn(self, rows: list[Row], draw: random.Random, database: Path) -> tuple[list[Row], list[Row]]:
+        """The rows that keep their answer, and the others without it."""
+        rows = draw.sample(rows, len(rows))
+        if self.job.kind == "text":
+            groups = grouped(rows, self.job.inputs[0])
+            draw.shuffle(groups)
+            return [group[0] for group in groups[: self.given]], self.unpaired(groups[self.given :], draw)
+        groups = grouped(rows, self.job.answer) if self.job.kind == "labels" else [rows]
+        others = [self.hidden(row, database) for group in groups for row in group[self.given :]]
+        # Their order would otherwise tell their labels.
+        draw.shuffle(others)
+        return [row for group in groups for row in group[: self.given]], others
+
+    def unpaired(self, groups: list[list[Row]], draw: random.Random) -> list[Row]:
+        """The inputs of half of the groups and the texts of the other half, so that no text belongs to any of the inputs."""
+        half = len(groups) // 2
+        texts = [{self.job.answer: row[self.job.answer]} for group in groups[half:] for row in group]
+        return self.job.questions([group[0] for group in groups[:half]]) + draw.sample(texts, len(texts))
+
+    def hidden(self, row: Row, database: Path) -> Row:
+        """A row without its answer, but with the result by which one can be checked, if the job has any."""
+        secret = "episode" if self.job.kind == "goals" else self.job.answer
+        rest = {column: value for column, value in row.items() if column != secret}
+        if self.job.kind == "queries":
+            with closing(sqlite3.connect(f"{database.as_uri()}?mode=ro", uri=True)) as connection:
+                return rest | {"result": connection.execute(row[self.job.answer]).fetchall()}
+        return rest
+
+
+def goals(rows: list[Row], database: Path) -> list[Row]:
+    """The example agent's goals for questions with their SQL, each with a recorded episode."""
+    with tempfile.TemporaryDirectory() as folder:
+        questions = Path(folder) / "questions.jsonl"
+        write_rows(questions, rows)
+
+        def lines(episodes: int) -> list[str]:
+            words = [sys.executable, str(AGENT / "goals.py"), str(questions), str(database), "--episodes", str(episodes)]
+            return subprocess.run(words, check=True, stdout=subprocess.PIPE, text=True).stdout.splitlines()
+
+        count = len(lines(episodes=0))
+        return [json.loads(line) for line in lines(episodes=count)]
+
+
+SETTINGS = {
+    "banking": Setting(JOBS["banking"], 10),
+    "bookings": Setting(JOBS["bookings"], 200),
+    "entities": Setting(JOBS["entities"], 200),
+    "geography": Setting(JOBS["geography"], 100),
+    "sums": Setting(JOBS["sums"], 60),
+    "descriptions": Setting(JOBS["descriptions"], 100),
+    "agent": Setting(replace(JOBS["geography"], kind="goals", answer="values"), 50),
+}

@@ -1,0 +1,21 @@
+"""Serves a trained model for the time of a measurement."""
+
+import contextlib
+import subprocess
+import urllib.parse
+from collections.abc import Iterator
+from pathlib import Path
+
+
+@contextlib.contextmanager
+def served(program: str, store: Path, name: str) -> Iterator[str]:
+    """The host and port at which the store's last result answers under this name."""
+    words = [program, "serve", "last", "--store", str(store), "--name", name, "--listen", "0", "--json"]
+    with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as server:
+        try:
+            line = next((line for line in server.stdout or [] if "http://" in line), None)
+            if line is None:
+                raise SystemExit("error: the server did not start")
+            yield urllib.parse.urlsplit(line[line.index("http://") :]).netloc
+        finally:
+            server.terminate()

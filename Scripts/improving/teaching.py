@@ -1,0 +1,90 @@
+"""Runs the arms of the self-teaching benchmark, and states the share of the gap that self-teaching closes."""
+# mypy: disable-error-code="import-not-found"
+
+import argparse
+import json
+import os
+import shlex
+import subprocess
+import sys
+from concurrent.futures import ThreadPoolExecutor
+from dataclasses import replace
+from typing import Any
+
+import numpy as np
+
+from .arms import AGENT, ALL, GIVEN, SETTINGS, TAUGHT
+from .jobs import Row
+from .measurement import Measurement
+from .record import OURS, Entry
+from .scoring import interval, value
+from .serving import served
+
+EPISODES_AT_ONCE = 16
+HEADER = """| setting | measure | n | given answers | self-teaching | all answers | gain, 95 % interval | gain by seed | gap closed |
+|---|---|--:|--:|--:|--:|---|---|--:|"""
+
+
+class ArmMeasurement(Measurement):
+    """One run of `improve` on the rows of an arm."""
+
+    def __init__(self, setting: str, arm: str, seed: int, options: argparse.Namespace) -> None:
+        name = f"{setting}-{arm}-{seed}" + ("-validation" if options.validation else "")
+        tasks = options.work / name / "rows"
+        SETTINGS[setting].write(arm, seed, options.tasks, tasks, options.validation)
+        job = replace(SETTINGS[setting].job, minutes=options.minutes)
+        super().__init__(name, job, argparse.Namespace(**vars(options) | {"tasks": tasks, "only": OURS}))
+        self.setting = setting
+        self.arm = arm
+        self.seed = seed
+        self.agent = [sys.executable, str(AGENT / "agent.py"), str(job.database(tasks))]
+
+    def arguments(self) -> list[str]:
+        return super().arguments() + ["--seed", str(self.seed)] + (["--agent", shlex.join(self.agent)] if self.job.kind == "goals" else [])
+
+    def responses(self, model: str) -> list[str]:
+        """An agent's responses are its last words when it uses the served model."""
+        if self.job.kind != "goals":
+            return super().responses(model)
+        with served(self.options.program, self.folder / OURS / "store", "analyst") as address, ThreadPoolExecutor(EPISODES_AT_ONCE) as pool:
+            variables = os.environ | {"OPENAI_BASE_URL": f"http://{address}/v1", "OPENAI_API_KEY": "none"}
+
+            def play(row: Row) -> str:
+                return subprocess.run(
+                    self.agent, input=json.dumps(row), env=variables, check=True, stdout=subprocess.PIPE, text=True
+                ).stdout
+
+            return list(pool.map(play, self.job.questions(self.rows)))
+
+
+def table_line(setting: str, entries: dict[tuple[str, int], Entry]) -> str:
+    """The means over the seeds that have both arms; the interval resamples test rows, and keeps the seeds fixed."""
+    seeds = sorted(seed for arm, seed in entries if arm == GIVEN and (TAUGHT, seed) in entries)
+    if not seeds:
+        return f"| `{setting}` | not measured | | | | | | | |"
+    measure = next(iter(entries[GIVEN, seeds[0]].statistics))
+    tables = {key: np.asarray(entry.statistics[measure]) for key, entry in entries.items()}
+    every_row = np.arange(len(tables[GIVEN, seeds[0]]))
+
+    def scores(arm: str, rows: Any) -> Any:
+        return np.array([value(measure, tables[arm, seed][rows]) for seed in seeds])
+
+    given = scores(GIVEN, every_row)
+    taught = scores(TAUGHT, every_row)
+    gains = taught - given
+    low, high = interval(len(every_row), lambda rows: float((scores(TAUGHT, rows) - scores(GIVEN, rows)).mean()))
+    ceiling = value(measure, entries[ALL, 1].statistics[measure]) if (ALL, 1) in entries else None
+    cells = [f"`{setting}`", measure, str(len(every_row)), f"{given.mean():.1f}", f"{taught.mean():.1f}"]
+    cells.append("–" if ceiling is None else f"{ceiling:.1f}")
+    cells.append(f"{gains.mean():+.1f} [{low:.1f}, {high:.1f}]")
+    cells.append(", ".join(f"{gain:+.1f}" for gain in gains))
+    cells.append("–" if ceiling is None or ceiling <= given.mean() else f"{100 * gains.mean() / (ceiling - given.mean()):.0f} %")
+    return "| " + " | ".join(cells) + " |"
+
+
+def table(measurements: list[ArmMeasurement]) -> str:
+    settings: dict[str, dict[tuple[str, int], Entry]] = {each.setting: {} for each in measurements}
+    for each in measurements:
+        if entry := each.sides().get(OURS):
+            settings[each.setting][each.arm, each.seed] = entry
+    return "\n".join([HEADER, *(table_line(setting, entries) for setting, entries in settings.items())])
