@@ -108,6 +108,9 @@ extension PreparedJob {
 }
 
 extension JobTask {
+    /// The most rows whose own answers are judged within the time limit; `check` has no such limit.
+    private static let mostJudgedRows = 1_000
+
     /// Judges the rows' own answers, and returns a note on the faulty ones; nil if none is found.
     ///
     /// - Throws: `BadInput` if most fail their tests or the user's program; `CancellationError`.
@@ -119,7 +122,7 @@ extension JobTask {
         // Queries have run when the rows were read, and preferences are ranked.
         guard card.judge == .rules, !card.startsProcesses, kind != .queries, kind != .preferences else { return nil }
         var faults: [(row: Job.Row, reason: String)] = []
-        for problem in problems {
+        for problem in problems.prefix(Self.mostJudgedRows) {
             try Task.checkCancellation()
             guard let row = self.row(of: problem) else { continue }
             for response in row.responses {
@@ -127,8 +130,8 @@ extension JobTask {
             }
         }
         guard let first = faults.first else { return nil }
-        return
-            "\(counted(faults.count, "faulty answer")) kept (\(files.place(of: first.row)): \(first.reason)); correct or delete such rows"
+        let count = (problems.count > Self.mostJudgedRows ? "at least " : "") + counted(faults.count, "faulty answer")
+        return "\(count) kept (\(files.place(of: first.row)): \(first.reason)); correct or delete such rows"
     }
 
     /// The fault of a row's own answer; nil if it has none.
