@@ -16,6 +16,8 @@ struct FinalTest {
     var validated: [Episode] = []
     /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
     var overtime = 0.0
+    /// Replaces the improved weights by those from before self-teaching; nil if there are none.
+    var undoSelfTeaching: (() async throws -> Void)?
 
     /// The facts about a predictor that a result states.
     struct TestedPredictor {
@@ -55,6 +57,8 @@ struct FinalTest {
         let after: [Episode]
         /// The base on the first of those; empty if there is no base.
         let before: [Episode]
+        /// The model from before self-teaching on the first of those; empty if there is none.
+        let givenAlone: [Episode]
         /// The improved model on held-out rows.
         let heldOut: [Episode]
         let calibration: Calibration?
@@ -82,6 +86,8 @@ struct FinalTest {
         let calibrates = family.responseSpace != .ranking && family.harness == nil && !isAtEndpoint && predictor == nil
         let plan =
             switch budget {
+            case .time where undoSelfTeaching != nil:
+                (testShare: 0.4, calibrationShare: 0.15, calibrationRows: StagePlanner.calibrationRows)
             case .time: (testShare: 0.62, calibrationShare: 0.55, calibrationRows: StagePlanner.calibrationRows)
             case .spending: (testShare: calibrates ? 0.8 : 1, calibrationShare: 1.0, calibrationRows: 100)
             }
@@ -105,6 +111,12 @@ struct FinalTest {
             wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, improved.episodes
         ).joined()
 
+        var givenAlone: [Episode] = []
+        if let undoSelfTeaching {
+            try await undoSelfTeaching()
+            givenAlone += try await inBlocks(played.map(\.problem), "testing without self-teaching", share: 0.9, improved.episodes).joined()
+        }
+
         var before = blocks.flatMap(\.before)
         if case .commonestAnswer = start { before = [] }
         if case .last(let answers, let restore) = start {
@@ -114,7 +126,8 @@ struct FinalTest {
         }
         try family.verifier.confirm()
         return Measurement(
-            after: played.map(Self.wrongIfUnscorable), before: before, heldOut: calibrating,
+            after: played.map(Self.wrongIfUnscorable), before: before, givenAlone: givenAlone.map(Self.wrongIfUnscorable),
+            heldOut: calibrating,
             calibration: Calibration(of: calibrating, in: family),
             unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
             unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint, predictor: predictor

@@ -210,10 +210,14 @@ final class Improver {
         if choice.winner == nil && !choice.heldOut.isEmpty { deadline += 0.1 * limit }
         let winner = choice.winner.map { contest.answers(of: $0) } ?? improved
         try await open.noteFewNewRows(answeredBy: winner)
-        let test = FinalTest(
+        var test = FinalTest(
             improved: winner, weightsHash: hash, start: start, budget: .time(open.watch, deadline: deadline),
             predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) }, validated: choice.heldOut,
             overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
+        if choice.winner == nil, let given = stages.map(\.summary).lastBeforeSelfTeaching {
+            let snapshot = try open.store.incumbent(of: given.runID)
+            test.undoSelfTeaching = { try await policy.restore(snapshot) }
+        }
         let measured = try await test.run(known: cache)
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         let computed = PrecisionInForce(of: model.trained.policy)

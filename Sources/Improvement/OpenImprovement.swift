@@ -235,6 +235,7 @@ final class OpenImprovement {
         } else if record.contest == nil && record.header.codec != nil {
             result.encoderCommand = record.request.encoderCommand
         }
+        result.selfTeaching = analysis.selfTeaching(in: stages)
         result.id = record.id
         if record.header.kind == .calculations, record.request.kind == nil {
             // Earlier releases took a file with an equation in each row for numbers, and its responses still are numbers.

@@ -90,6 +90,8 @@ struct StagePlanner: Sendable {
     static let testShare = 0.11, gateShare = 0.07
     /// The held-out rows on which confidence is calibrated, if the time allows.
     static let calibrationRows = 300
+    /// The fewest rows without a response that are worth a stage of self-teaching.
+    static let fewestUnanswered = 16
     /// The fewest optimiser steps that are worth a stage.
     private static let fewestSteps = 20.0
 
@@ -208,9 +210,9 @@ struct StagePlanner: Sendable {
     private func candidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         func runs(of recipe: any Recipe.Type) -> [ImprovementResult.Stage] { stages.filter { $0.recipe == recipe.card.slug } }
         func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
-        let practises = unsolved >= 16 || isOpenEnded
+        let practises = unsolved >= Self.fewestUnanswered || isOpenEnded
         // The most probable of its own texts are the shortest, and of its own scores the commonest.
-        let labels = unlabelled >= 16 && kind != .text && kind != .scores
+        let labels = unlabelled >= Self.fewestUnanswered && kind != .text && kind != .scores
         if let encoder, kind == .labels, labels, pays(ASPL.self) {
             // It learns the given answers too, and the classifier's labels are better than those of the policy that imitates it.
             return runs(of: ASPL.self).isEmpty ? (selfPacedLearning(by: encoder), 1) : nil
@@ -221,7 +223,7 @@ struct StagePlanner: Sendable {
         }
         if given > 0 && runs(of: SFT.self).isEmpty && !runs(of: SelfInstruct.self).contains(where: \.isPromoted) {
             // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
-            let rows = unsolved >= 16 || labels ? 3 * Double(given) : 1.5 * Double(fineTuningSteps * defaults.batch)
+            let rows = unsolved >= Self.fewestUnanswered || labels ? 3 * Double(given) : 1.5 * Double(fineTuningSteps * defaults.batch)
             let needed = min(1, max(0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
             return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || labels ? needed : 1)
@@ -266,7 +268,8 @@ struct StagePlanner: Sendable {
 
     /// Whether the job has only a few SQL queries to learn from, and a local pretrained model that can write questions for more.
     private var writesQueries: Bool {
-        kind == .queries && !isPlayed && given > 0 && given <= Self.fewQueries && unsolved < 16 && defaults.settings["adapter.rank"] != nil
+        kind == .queries && !isPlayed && given > 0 && given <= Self.fewQueries && unsolved < Self.fewestUnanswered
+            && defaults.settings["adapter.rank"] != nil
     }
 
     /// The most given queries for which more are written, and the sizes of that stage, as measured in docs/background/results.md.
@@ -307,7 +310,8 @@ struct StagePlanner: Sendable {
     }
 
     private func rejectionSampling(seconds: Double) -> StagePlan {
-        let onlyUnsolved = unsolved >= 16, pool = onlyUnsolved ? unsolved : given + unsolved
+        let onlyUnsolved = unsolved >= Self.fewestUnanswered
+        let pool = onlyUnsolved ? unsolved : given + unsolved
         let rows = batch(within: 4...32, seconds: seconds, perRow: costs.answer + 4 * costs.sample + costs.training)
         return StagePlan(
             recipe: OnlineRFT.card.slug, source: isPlayed ? "its own successful episodes" : "its own verified answers",
@@ -361,5 +365,18 @@ extension StagePlanner {
             defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil,
             rehearsed: train.count { $0.response != nil && $0.isOld == true },
             alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) })
+    }
+}
+
+extension ImprovementResult.Stage {
+    /// Whether it trained on responses or problems that nobody gave.
+    var isSelfTeaching: Bool { !writesNotes && ![SFT.card.slug, DPO.card.slug].contains(recipe) }
+}
+
+extension [ImprovementResult.Stage] {
+    /// The last kept stage before the first kept one of self-teaching; nil if either is missing.
+    var lastBeforeSelfTeaching: Element? {
+        let kept = filter(\.isPromoted)
+        return kept.firstIndex(where: \.isSelfTeaching).flatMap { kept[..<$0].last }
     }
 }

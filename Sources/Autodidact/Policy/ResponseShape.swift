@@ -185,7 +185,9 @@ extension JSONGrammar {
         let bracketed = sequence([text("("), gap, expression, gap, text(")")])
         let function = oneOf(["gcd", "GCD", "lcm", "LCM", "mod", "Mod", "MOD", "floor", "Floor", "FLOOR", "ceil", "Ceil", "CEIL"])
         let arguments = sequence([gap, expression, repeated(sequence([gap, text(","), gap, expression]), 0 ... .max), gap])
-        let call = sequence([function, choice([sequence([text("("), arguments, text(")")]), sequence([text("["), arguments, text("]")])])])
+        let call = sequence([
+            function, choice([sequence([text("("), arguments, text(")")]), sequence([text("["), arguments, text("]")])]),
+        ])
         let operand = sequence([oneOf(["", "-", "−"]), choice([decimal(marks: ["."]), bracketed, call])])
         let operation = sequence([gap, oneOf(["+", "-", "−", "*", "×", "·", "/", "÷", "^"]), gap, operand])
         let operations = repeated(operation, 0 ... .max)

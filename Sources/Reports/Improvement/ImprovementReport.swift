@@ -2,8 +2,11 @@ import Autodidact
 import Texts
 
 extension ImprovementResult {
-    /// The improved model first, then the base, the baselines and the groups of rows.
-    var scores: [Score] { [after, before] + baselines + (groups ?? []).flatMap { [$0.after, $0.before] }.filter { $0.n > 0 } }
+    /// The improved model first, then its earlier states, the baselines and the groups of rows.
+    var scores: [Score] {
+        let models: [Score] = [after, selfTeaching?.givenAlone, before].compactMap(\.self)
+        return models + baselines + (groups ?? []).flatMap { [$0.after, $0.before] }.filter { $0.n > 0 }
+    }
 
     /// A sentence if the interval of the gain excludes zero and the exact test, which decides the headline, does not.
     private var disagreement: String {
@@ -23,11 +26,12 @@ extension ImprovementResult {
             + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "")
     }
 
-    /// The sentences that name the model which answers, and the baselines which do as well.
+    /// The sentences that name the model which answers, the gain of self-teaching, and the baselines which do as well.
     private var verdicts: [String] {
-        guard trials != nil else { return baselineVerdicts }
+        let comparisons: [String] = (selfTeachingVerdict.map { [$0] } ?? []) + baselineVerdicts
+        guard trials != nil else { return comparisons }
         let loser = winner != nil && !runID.isEmpty ? " The language model did not win; it is run \(runID)." : ""
-        return ["The \(winner ?? "language model") was chosen on the held-out rows, and gives the answers.\(loser)"] + baselineVerdicts
+        return ["The \(winner ?? "language model") was chosen on the held-out rows, and gives the answers.\(loser)"] + comparisons
     }
 
     /// The measures of a score that do not carry the claim.

@@ -4,7 +4,7 @@ import Autodidact
 
 extension ImprovementResult {
     /// The level of the final test.
-    private static let level = 0.05
+    static let level = 0.05
 
     /// The model or baseline that `before` measures.
     var startName: String { from != nil ? "earlier result" : stages.isEmpty && winner != nil ? before.name : "base model" }

@@ -242,6 +242,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var rowsToDecide: Int?
     /// The command that trains cheap models on the same rows; nil if they have competed, or cannot.
     public var encoderCommand: String?
+    /// The gain from the model's own answers; nil if no such stage ran and nearly all training rows have a given answer.
+    public var selfTeaching: SelfTeaching?
 
     /// A part of the test rows of a continued improvement.
     public struct Group: Sendable, Hashable, Codable {

@@ -52,7 +52,9 @@ struct ResponseShapeTests {
     @Test("expressions are balanced, and cells hold only known labels")
     func grammars() {
         let expression = ResponseShape.expression.grammar()
-        for text in ["( 4.0 + -2 ) * 3", "x = 8 - 2 = 6", "7", "2 * gcd(12, 9 + 9)", "LCM[4,6]=12", "Floor(7/2)"] { #expect(expression.writes(text), "\(text)") }
+        for text in ["( 4.0 + -2 ) * 3", "x = 8 - 2 = 6", "7", "2 * gcd(12, 9 + 9)", "LCM[4,6]=12", "Floor(7/2)"] {
+            #expect(expression.writes(text), "\(text)")
+        }
         for text in ["(4 + 2", "4 +", "six", "", "gcd(4, 6]", "gcd()", "sin(1)"] { #expect(!expression.writes(text), "\(text)") }
         let cell = ResponseShape.cell(names: ["red", "blue"], separator: "|").grammar()
         for text in ["", "red", "blue | red"] { #expect(cell.writes(text), "\(text)") }
