@@ -22,10 +22,20 @@ struct AnswerChanges {
     var notes: [String] {
         if header.kind == .calculations, let column = header.columns.solution { return equationNotes(in: column) }
         if let names = header.columns.answers { return columnNotes(in: names) }
+        if header.judgesShortAnswers { return listNotes }
         guard header.kind == .objects, header.verifier == nil else { return [] }
         return note("answer", "learned without null members, which count as absent; to keep one, give it a value such as \"\"") {
             _, fields in
             header.columns.readableAnswer(in: fields)?.value.hasNullMember == true
+        }
+    }
+
+    private var listNotes: [String] {
+        note("list", "of answers learned by the first alone; if the whole list is the answer, add --kind objects") { _, fields in
+            guard let stated = header.columns.readableAnswer(in: fields), let texts = JudgeRowVerifier.alternatives(in: stated) else {
+                return false
+            }
+            return texts.count > 1
         }
     }
 

@@ -134,6 +134,9 @@ package struct Job: Sendable, Hashable {
             guard let verifier else { return kind == .text }
             return JudgeRowVerifier.owns(verifier) && (kind == .text || kind == .shortAnswers)
         }
+
+        /// Whether a judge checks short answers, which may be those to questions on a passage.
+        var judgesShortAnswers: Bool { JudgeRowVerifier.owns(verifier ?? "") && (kind == .shortAnswers || kind == .passages) }
     }
 
     /// A prompt with the answer or other reference that the user's file has for it.
@@ -168,7 +171,12 @@ package struct Job: Sendable, Hashable {
             guard let first = all.first else { return }
             response = first
             alternatives = all.count > 1 ? Array(all.dropFirst()) : nil
-            if header.verifier == nil { reference = TextVerifier.reference(all) }
+            if header.verifier == nil {
+                reference = TextVerifier.reference(all)
+            } else if header.kind == .text {
+                let rubric: String? = reference.flatMap { JudgeReference($0)?.rubric }
+                reference = JudgeRowVerifier.reference(all, rubric: rubric)
+            }
         }
 
         /// The text that rows have in common if they differ only in case, spacing, punctuation or the system message.

@@ -112,7 +112,8 @@ struct JobRowReader {
     private func row(_ asked: Job.Row, _ fields: JobFields, asking question: String, as reading: RowReading) throws(TaskFileFault)
         -> Job.Row
     {
-        let answer = try header.columns.answer(in: fields)
+        let texts = header.isFreeText && header.kind == .text ? try self.answer(in: fields) : nil
+        let answer = try header.columns.answer(in: fields) ?? texts
         if answer == nil && header.columns.answer != nil { return asked }
         var members = fields.members
         members["prompt"] = .string(question)
@@ -123,7 +124,15 @@ struct JobRowReader {
         let written = verifier.card.judge == .program ? answer?.value.anything.withoutOuterSpace : nil
         var row = asked
         row.reference = content.reference
-        row.response = verifier.solution(to: problem, stated: content.solution) ?? written
+        if let texts {
+            row.add(TextVerifier.alternatives(in: texts.value), in: header)
+            if row.response == nil { return asked }
+        } else if verifier is JudgeRowVerifier, let answer {
+            let first: String? = header.judgesShortAnswers ? JudgeRowVerifier.alternatives(in: answer)?.first : nil
+            row.response = first ?? answer.value.anything
+        } else {
+            row.response = verifier.solution(to: problem, stated: content.solution) ?? written
+        }
         return row
     }
 

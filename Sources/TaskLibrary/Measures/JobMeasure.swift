@@ -111,8 +111,7 @@ package struct JobMeasure: Sendable {
     var readingJudgeReferences: JobMeasure {
         let inner = measure
         return JobMeasure(key, name: name, aggregation, scale: scale) { answer, reference, prompt in
-            let stated = JSONNode.string(JudgeReference(reference)?.answer ?? reference).spelled
-            return inner(answer, TextVerifier.reference(TextVerifier.alternatives(in: stated)), prompt)
+            inner(answer, TextVerifier.reference(JudgeRowVerifier.texts(in: reference)), prompt)
         }
     }
 

@@ -50,7 +50,33 @@ public struct JudgeRowVerifier: RowVerifier {
         case let other?: throw .wrongType(field: "rubric", found: other.name, expected: "what makes a response correct, as text")
         }
         let answer = stated?.value.anything
-        return (row.prompt, JudgeReference(answer: answer, rubric: rubric).text, answer)
+        let first: String? = stated.flatMap { Self.alternatives(in: $0)?.first }
+        return (row.prompt, JudgeReference(answer: answer, rubric: rubric).text, first ?? answer)
+    }
+
+    /// The texts of a field that lists right answers; nil if its whole value is the answer.
+    static func alternatives(in stated: (field: String, value: JSONNode)) -> [String]? {
+        guard ["answer", "answers", JobFields.referencesName].contains(JobColumns.key(stated.field)) else { return nil }
+        if case .object(let members) = stated.value, members["aliases"] == nil, members["text"] == nil { return nil }
+        let all: [JSONNode] = RightAnswers.all(in: stated.value)
+        let areTexts = all.allSatisfy { if case .string = $0 { true } else { false } }
+        return areTexts && all != [stated.value] ? TextVerifier.alternatives(in: stated.value) : nil
+    }
+
+    /// The reference to several right texts: the judge sees the first, and measures read all.
+    static func reference(_ texts: [String], rubric: String?) -> String {
+        guard texts.count > 1 else { return JudgeReference(answer: texts.first, rubric: rubric).text }
+        var members: [String: JSONNode] = ["answer": .string(texts[0])]
+        members["rubric"] = rubric.map { JSONNode.string($0) }
+        members["texts"] = JSONNode.array(texts.map { JSONNode.string($0) })
+        return JSONNode.object(members).text
+    }
+
+    /// The right texts of a reference; a stored job may list them in its answer.
+    static func texts(in reference: String) -> [String] {
+        let answer = JSONNode.string(JudgeReference(reference)?.answer ?? reference)
+        let listed: JSONNode? = JSONNode.string(reference).spelled[["texts"]]
+        return TextVerifier.alternatives(in: listed ?? answer.spelled)
     }
 }
 

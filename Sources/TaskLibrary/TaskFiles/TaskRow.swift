@@ -42,6 +42,11 @@ struct TaskRow: Sendable, Hashable {
         if calls == nil, reading.verifier is AnswerVerifier, case .array(let texts)? = try row.answer()?.value, texts.count > 1 {
             remarks.insert(.alternatives)
         }
+        if reading.verifier is JudgeRowVerifier, let stated = try row.answer(), let texts = JudgeRowVerifier.alternatives(in: stated),
+            texts.count > 1
+        {
+            remarks.insert(.alternatives)
+        }
         if calls == nil, reading.verifier is JSONValueVerifier, try row.answer()?.value.hasNullMember == true {
             remarks.insert(.nullMembers)
         }

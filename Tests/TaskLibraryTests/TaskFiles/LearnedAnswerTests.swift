@@ -1,0 +1,49 @@
+import Autodidact
+import Testing
+
+@testable import TaskLibrary
+
+@Suite("The responses that are learned from a row's answer")
+struct LearnedAnswerTests {
+    private let judge = JudgeRowVerifier(model: "m", rubric: nil, AnswerVerifier(.exact))
+
+    /// Reads the first lines and sixty rows, in which `§` is the row's number.
+    private func read(_ first: [String] = [], row: String, kind: JobKind? = nil, by verifier: any RowVerifier) async throws -> JobReader {
+        let rows: [String] = (0..<60).map { row.replacing("§", with: "\($0)") }
+        let text: String = (first + rows).joined(separator: "\n")
+        var options = JobReader.Options()
+        if verifier is JudgeRowVerifier { options.verifier = VerifierName(verifier.name) }
+        return try await JobReader(
+            (name: "rows", bytes: Array(text.utf8)), test: nil, foundTests: [], fields: RowFields(), kind: kind, hasDatabase: false,
+            options: options, verifier: { _ in verifier })
+    }
+
+    private func plainTask(_ row: String, by verifier: any RowVerifier) throws -> JSONLTask {
+        try JSONLTask(Array(row.utf8), file: "rows.jsonl", verifier: verifier)
+    }
+
+    @Test(
+        "with a judge, each reference of free text is learned and measured against",
+        arguments: [#""answer":[ONE,TWO]"#, #""answer":ONE,"references":[TWO,ONE]"#])
+    func judgedReferences(fields: String) async throws {
+        let stated = fields.replacing("ONE", with: #""Bus § is late again today.""#).replacing("TWO", with: #""Expect a delay.""#)
+        let job = try await read(row: #"{"prompt":"m§","rubric":"Polite.",\#(stated)}"#, by: judge).job
+        let reference = try #require(job.rows[7].reference)
+        #expect(job.rows[7].responses == ["Bus 7 is late again today.", "Expect a delay."])
+        #expect(JudgeReference(reference) == JudgeReference(answer: "Bus 7 is late again today.", rubric: "Polite."))
+        let overlap: [Double] = JobMeasure.rougeL.readingJudgeReferences.statistics(of: "Expect a delay.", reference: reference, prompt: "")
+        #expect(overlap == [1])
+    }
+
+    @Test("with a judge, the first of several short answers is learned, unless the list is the answer")
+    func judgedLists() async throws {
+        let row = #"{"prompt":"m§","answer":["Ada","Al"]}"#
+        let short = try await read(row: row, by: judge)
+        #expect(short.job.rows[0].response == "Ada")
+        #expect(short.notes.contains { $0.hasPrefix("60 lists of answers learned by the first") })
+        let whole = try await read(row: row, kind: .objects, by: judge).job
+        #expect(whole.rows[0].response == #"["Ada","Al"]"#)
+        let plain = try plainTask(row, by: judge)
+        #expect(plain.knownTurns(for: plain.problems[0].problem) == ["Ada"])
+    }
+}
