@@ -19,6 +19,8 @@ enum RowRemark: Sendable, Hashable, Comparable {
     case alternatives
     /// Its answer is JSON with a null member.
     case nullMembers
+    /// It has an answer, and is marked as unanswerable.
+    case overruled
 
     private var finding: String {
         switch self {
@@ -29,6 +31,7 @@ enum RowRemark: Sendable, Hashable, Comparable {
         case .calls: "the answer is a tool call, which is compared by name and by the values of its arguments"
         case .preferredCalls: "a response has a tool call, which is learned together with its words"
         case .nullMembers: "the answer has null members, which count as absent and are not learned"
+        case .overruled: "'\(JobFields.impossibleName)' overrules the answer, so '\(PassageVerifier.noAnswer)' is right"
         case .alternatives:
             "the answer is a list of alternatives, so any one of its texts is right alone; if the whole list is the answer, take "
                 + "--verifier json"

@@ -22,7 +22,8 @@ struct AnswerChanges {
     var notes: [String] {
         if header.kind == .calculations, let column = header.columns.solution { return equationNotes(in: column) }
         if let names = header.columns.answers { return columnNotes(in: names) }
-        if header.judgesShortAnswers { return listNotes }
+        if header.judgesShortAnswers { return listNotes + overruledNotes }
+        if header.readsImpossible { return overruledNotes }
         guard header.kind == .objects, header.verifier == nil else { return [] }
         return note("answer", "learned without null members, which count as absent; to keep one, give it a value such as \"\"") {
             _, fields in
@@ -36,6 +37,12 @@ struct AnswerChanges {
                 return false
             }
             return texts.count > 1
+        }
+    }
+
+    private var overruledNotes: [String] {
+        note("answer", "overruled by '\(JobFields.impossibleName)', and learned as '\(PassageVerifier.noAnswer)'") { _, fields in
+            fields.isImpossible == true && PassageVerifier.hasAnswer(header.columns.readableAnswer(in: fields)?.value)
         }
     }
 

@@ -194,8 +194,10 @@ struct AnswerSurvey {
 
     /// Whether questions on passages have answers that short answers cannot state: none at all, or spans with their offsets.
     private var needsPassageVerifier: Bool {
-        guard ["answer", "answers"].contains(column), shareOfRows({ $0.row.passage != nil }) > 0.9 else { return false }
-        if rows.contains(where: { Flag($0["is_impossible"] ?? .null)?.isSet == true }) { return true }
+        guard shareOfRows({ $0.row.passage != nil }) > 0.9 else { return false }
+        let isNamed = ["answer", "answers"].contains(column)
+        if rows.contains(where: { $0.isImpossible == true }) { return isNamed || quotesPassages }
+        guard isNamed else { return false }
         if listsAlternatives { return answers.contains { RightAnswers.all(in: $0.value).isEmpty } }
         return share { $0.contains("answer_start") } > 0.1
     }
@@ -374,6 +376,12 @@ extension JobFields {
     static let referencesName = "references"
 
     static let passageNames: Set = ["context", "passage", "paragraph", "story", "article", "document"]
+
+    /// SQuAD's column that marks a question as unanswerable.
+    static let impossibleName = "is_impossible"
+
+    /// Whether the row is marked as unanswerable; nil if it has no such flag.
+    var isImpossible: Bool? { self[Self.impossibleName].flatMap { Flag($0)?.isSet } }
 
     /// The text that the row's question is about; nil if it has none.
     var passage: String? {

@@ -137,6 +137,9 @@ package struct Job: Sendable, Hashable {
 
         /// Whether a judge checks short answers, which may be those to questions on a passage.
         var judgesShortAnswers: Bool { JudgeRowVerifier.owns(verifier ?? "") && (kind == .shortAnswers || kind == .passages) }
+
+        /// Whether the column `is_impossible` decides if a question has an answer.
+        var readsImpossible: Bool { kind == .passages && verifier == nil || judgesShortAnswers }
     }
 
     /// A prompt with the answer or other reference that the user's file has for it.

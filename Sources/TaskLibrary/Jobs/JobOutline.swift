@@ -65,6 +65,11 @@ extension Job.Header {
             columns.solution = nil
             columns.unread = (columns.unread ?? []) + [column]
         }
+        if readsImpossible {
+            let unread: [String] = (columns.unread ?? []).filter { JobColumns.key($0) != JobFields.impossibleName }
+            columns.unread = unread.isEmpty ? nil : unread
+            if JobColumns.key(columns.decisive ?? "") == JobFields.impossibleName { columns.decisive = nil }
+        }
         return remark
     }
 }

@@ -34,6 +34,10 @@ struct JobRowReader {
             return nil
         }
         var row = Job.Row(line: source.number, prompt: asked.transcript, conversation: asked.unlessPlain), members = fields.members
+        if header.readsImpossible, fields.isImpossible == false {
+            let stated = try columns.answer(in: fields)
+            if !PassageVerifier.hasAnswer(stated?.value) { return row }
+        }
         if header.verifier != nil { return try self.row(row, fields, asking: question.conversation.question, as: reading) }
         if header.kind == .programs {
             guard JobColumns.hasTests(fields) else { return row }
@@ -92,8 +96,10 @@ struct JobRowReader {
             // A list that lacks the answer may hold its sources.
             guard header.kind == .text, let others = listed.elements, others.contains(stated.value) else { return stated }
             return (stated.field, .array([stated.value] + others))
-        case .passages where stated == nil && blankIsUnanswerable:
-            return (RowFields.defaultAnswer, .array([]))
+        case .passages:
+            let isMarkedByBlank = stated == nil && blankIsUnanswerable
+            if fields.isImpossible ?? isMarkedByBlank { return (RowFields.defaultAnswer, .array([])) }
+            return stated
         case .calculations:
             guard let stated else {
                 guard let column = header.columns.solution, let equation = fields[column] else { return nil }
@@ -113,7 +119,14 @@ struct JobRowReader {
         -> Job.Row
     {
         let texts = header.isFreeText && header.kind == .text ? try self.answer(in: fields) : nil
-        let answer = try header.columns.answer(in: fields) ?? texts
+        var answer = try header.columns.answer(in: fields) ?? texts
+        if header.judgesShortAnswers {
+            let listed: [String]? = answer.flatMap { JudgeRowVerifier.alternatives(in: $0) }
+            let isMarkedByList = listed?.isEmpty == true && fields.passage != nil
+            if fields.isImpossible ?? isMarkedByList {
+                answer = (field: RowFields.defaultAnswer, value: JSONNode.string(PassageVerifier.noAnswer))
+            }
+        }
         if answer == nil && header.columns.answer != nil { return asked }
         var members = fields.members
         members["prompt"] = .string(question)

@@ -22,14 +22,23 @@ package struct PassageVerifier: ReferenceVerifier {
     /// The response to a question that the passage does not answer, and its reference.
     package static let noAnswer = "no answer"
 
-    /// The row's answers; an empty list means that the question is unanswerable.
+    /// The row's answers; `is_impossible`, or else an empty list, says whether the question is unanswerable.
     package func read(_ row: WrittenRow) throws(TaskFileFault) -> RowContent {
+        let isImpossible = JobFields(row.members).isImpossible
+        if isImpossible == true { return (row.prompt, Self.noAnswer, Self.noAnswer) }
         let stated = try row.requiredAnswer()
         if stated.value.isNothing { throw .blank(field: stated.field) }
         // A table has lists as text, but `[3]` may also be a part of the passage.
         let isQuoted = row.prompt.contains(stated.value.anything)
         let texts = TextVerifier.alternatives(in: isQuoted ? stated.value : stated.value.spelled)
+        if texts.isEmpty && isImpossible == false { throw .blank(field: stated.field) }
         guard let first = texts.first else { return (row.prompt, Self.noAnswer, Self.noAnswer) }
         return (row.prompt, TextVerifier.reference(texts), first)
+    }
+
+    /// Whether a field has an answer, and is neither blank nor an empty list nor `noAnswer`.
+    static func hasAnswer(_ value: JSONNode?) -> Bool {
+        guard let value else { return false }
+        return TextVerifier.alternatives(in: value.spelled).contains { $0.lowercased() != noAnswer }
     }
 }

@@ -50,6 +50,11 @@ struct TaskRow: Sendable, Hashable {
         if calls == nil, reading.verifier is JSONValueVerifier, try row.answer()?.value.hasNullMember == true {
             remarks.insert(.nullMembers)
         }
+        if reading.verifier is PassageVerifier, JobFields(members).isImpossible == true, let stated = try row.answer(),
+            PassageVerifier.hasAnswer(stated.value)
+        {
+            remarks.insert(.overruled)
+        }
         textOfNumber = calls == nil ? try (reading.verifier as? AnswerVerifier)?.textOfNumber(in: row) : nil
         level = try Self.level(in: members, fields: reading.fields)
         isWritten = members.isWrittenByModel

@@ -46,4 +46,22 @@ struct LearnedAnswerTests {
         let plain = try plainTask(row, by: judge)
         #expect(plain.knownTurns(for: plain.problems[0].problem) == ["Ada"])
     }
+
+    @Test("is_impossible decides whether a question has an answer", arguments: [false, true])
+    func impossible(isJudged: Bool) async throws {
+        let verifier: any RowVerifier = isJudged ? judge : PassageVerifier()
+        let first = ["context,question,answer,is_impossible", "Al has x,Who?,Al,1", "Al has y,Who?,,1", "Al has z,Who?,,0"]
+        let reader = try await read(first, row: "Al has b§,Who?,Al,0", by: verifier)
+        let learned: [String?] = reader.job.rows.prefix(4).map(\.response)
+        #expect(learned == ["no answer", "no answer", nil, "Al"])
+        #expect(reader.job.header.columns.unread == nil)
+        #expect(reader.notes.contains { $0.hasPrefix("1 answer overruled by 'is_impossible'") })
+    }
+
+    @Test("is_impossible overrules the answer of a plain task file too")
+    func impossibleInPlainFile() throws {
+        let plain = try plainTask(#"{"prompt":"Who?","answer":"Al","is_impossible":true}"#, by: PassageVerifier())
+        #expect(plain.problems[0].problem.reference == "no answer")
+        #expect(plain.remarks.contains { $0.contains("overrules the answer") })
+    }
 }
