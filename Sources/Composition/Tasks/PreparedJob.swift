@@ -72,6 +72,7 @@ package struct PreparedJob: Sendable {
                 place: "\(row.file ?? files.rows):\(row.line)", prompt: row.prompt, given: row.shownAnswer, answered: earlier.shownAnswer,
                 remark: "line \(earlier.line) asks the same and gives the other answer")
         }
+        if let note = job.recordMissingTexts() { notes.append(note) }
         let remarks = instruct()
         notes += remarks
         if reading.continues { markOldRows(of: reading) }

@@ -109,6 +109,8 @@ package struct Job: Sendable, Hashable {
         }
         /// The rubric of that verifier, if it is a judge.
         package var rubric: TaskRubric?
+        /// True if a judge checks free text, and some of its rows have no text to compare a response with.
+        var lacksTexts: Bool?
         /// The form of the answers for a model with a task head; nil if no such model can give them.
         package var codec: AnswerCodec?
         /// The form to which a language model's responses are held; nil if they are free.
@@ -208,6 +210,15 @@ package struct Job: Sendable, Hashable {
             id: question.id, task: question.task, prompt: row.prompt, conversation: row.conversation, reference: row.reference ?? "",
             level: 1,
             split: row.split)
+    }
+
+    /// Records whether a judge has rows of free text without an answer, and returns a note on them; nil if it has none.
+    package mutating func recordMissingTexts() -> String? {
+        guard header.kind == .text, header.isFreeText else { return nil }
+        let count = rows.count { $0.reference != nil && $0.response == nil }
+        if count == 0 { return nil }
+        header.lacksTexts = true
+        return "responses are not compared with the answers by chrF or other measures, because of \(counted(count, "row")) without one"
     }
 
     /// Whether some rows offer tools.

@@ -10,7 +10,7 @@ extension JobMeasure {
         guard header.harness == nil else { return [] }
         if let verifier = header.verifier, verifier != header.kind.verifier {
             // Other verifiers have references of their own kind, and a judge needs none.
-            guard header.kind == .text, JudgeRowVerifier.owns(verifier), header.columns.answer != nil else { return [] }
+            guard header.kind == .text, JudgeRowVerifier.owns(verifier), header.lacksTexts != true else { return [] }
             return [chrF, rougeL, invented].map(\.readingJudgeReferences)
         }
         switch header.codec?.form {

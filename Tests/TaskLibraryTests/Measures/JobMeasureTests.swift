@@ -100,7 +100,6 @@ struct JobMeasureTests {
     func judged() {
         var header = AnswerCodecTests.job(.text, ["b"]).header
         header.verifier = "judge:model"
-        header.columns.answer = "reply"
         #expect(JobMeasure.primary(for: header)?.key == nil)
         #expect(isClose(value(JobMeasure.all(for: header)[0], ["Gladly."], [JudgeReference(answer: "Gladly.").text]), 1))
     }

@@ -64,4 +64,16 @@ struct LearnedAnswerTests {
         #expect(plain.problems[0].problem.reference == "no answer")
         #expect(plain.remarks.contains { $0.contains("overrules the answer") })
     }
+
+    @Test("judged chats have the measures of text if all end in a reply", arguments: [true, false])
+    func judgedChats(areAnswered: Bool) async throws {
+        let chat = #"{"messages":[{"role":"user","content":"m§"},{"role":"assistant","content":"Bus § is late again today."}]}"#
+        let first: [String] = areAnswered ? [] : [#"{"messages":[{"role":"user","content":"When?"}]}"#]
+        var job = try await read(first, row: chat, by: judge).job
+        let isNoted: Bool = job.recordMissingTexts() != nil
+        let keys: [String] = JobMeasure.all(for: job.header).map(\.key)
+        let expected: [String] = areAnswered ? ["chrF", "rougeL", "invented"] : []
+        #expect(keys == expected)
+        #expect(isNoted != areAnswered)
+    }
 }
