@@ -21,6 +21,8 @@ enum RowRemark: Sendable, Hashable, Comparable {
     case nullMembers
     /// It has an answer, and is marked as unanswerable.
     case overruled
+    /// Its worked solution marks another result than its answer.
+    case contradictingSolution
 
     private var finding: String {
         switch self {
@@ -32,6 +34,7 @@ enum RowRemark: Sendable, Hashable, Comparable {
         case .preferredCalls: "a response has a tool call, which is learned together with its words"
         case .nullMembers: "the answer has null members, which count as absent and are not learned"
         case .overruled: "'\(JobFields.impossibleName)' overrules the answer, so '\(PassageVerifier.noAnswer)' is right"
+        case .contradictingSolution: "the worked solution's result is not the answer, so only the answer is learned"
         case .alternatives:
             "the answer is a list of alternatives, so any one of its texts is right alone; if the whole list is the answer, take "
                 + "--verifier json"

@@ -24,6 +24,9 @@ struct AnswerChanges {
         if let names = header.columns.answers { return columnNotes(in: names) }
         if header.judgesShortAnswers { return listNotes + overruledNotes }
         if header.readsImpossible { return overruledNotes }
+        if [JobKind.numbers, .math, .choices].contains(header.kind), header.verifier == nil, let column = header.columns.solution {
+            return solutionNotes(in: column)
+        }
         guard header.kind == .objects, header.verifier == nil else { return [] }
         return note("answer", "learned without null members, which count as absent; to keep one, give it a value such as \"\"") {
             _, fields in
@@ -57,6 +60,16 @@ struct AnswerChanges {
                 let key = LabelVerifier.key(fields[name]?.anything ?? "")
                 return key != "0" && key != "1"
             }
+        }
+    }
+
+    private func solutionNotes(in column: String) -> [String] {
+        note("worked solution", "left out whose result is not the row's answer; such rows keep their answer") { row, fields in
+            guard let response = row.response, let given = fields[column] else { return false }
+            if response.hasPrefix(WorkedSolution.cleaned(given.anything)) { return false }
+            // An answer that is itself a worked solution takes precedence over the column.
+            let answer: String = header.columns.readableAnswer(in: fields)?.value.anything ?? ""
+            return header.kind == .choices || !WorkedSolution.isWorked(answer)
         }
     }
 

@@ -36,8 +36,10 @@ struct TaskRow: Sendable, Hashable {
             try reading.verifier.read(question).prompt
         }
         (prompt, answer, solution) = (conversation?.transcript ?? content.prompt, content.reference, content.solution)
-        workedSolutions = calls == nil ? try row.workedSolutions() : []
+        let worked: [String] = calls == nil ? try row.workedSolutions() : []
+        workedSolutions = worked
         remarks = row.conversation.remarks
+        if try row.isContradicted(by: worked, content: content) { remarks.insert(.contradictingSolution) }
         if calls != nil { remarks.insert(.calls) }
         if calls == nil, reading.verifier is AnswerVerifier, case .array(let texts)? = try row.answer()?.value, texts.count > 1 {
             remarks.insert(.alternatives)

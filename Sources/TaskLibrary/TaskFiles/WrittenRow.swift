@@ -85,6 +85,15 @@ public struct WrittenRow: Sendable {
         return texts.map { WorkedSolution.cleaned(fields.isFlat == true ? $0.text : TemplatedText.withoutEnd($0.text)) }
             .filter { $0.split(maxSplits: 2, whereSeparator: \.isWhitespace).count > 2 }
     }
+
+    /// Whether a worked solution beside a bare answer marks a result, and none leads to that answer.
+    func isContradicted(by solutions: [String], content: RowContent) throws(TaskFileFault) -> Bool {
+        guard solutions.contains(where: WorkedSolution.isWorked), let verifier = reading.verifier as? AnswerVerifier,
+            verifier.rule != .exact, let stated = try answer(), !WorkedSolution.isWorked(stated.value.anything)
+        else { return false }
+        let problem = Problem(task: "", canonical: "", prompt: content.prompt, reference: content.reference, level: 1)
+        return solutions.allSatisfy { verifier.response(reasoning: $0, to: problem) == nil }
+    }
 }
 
 /// The content of a row for a verifier: the prompt, the reference, and a correct response if the row states one separately.

@@ -76,4 +76,17 @@ struct LearnedAnswerTests {
         #expect(keys == expected)
         #expect(isNoted != areAnswered)
     }
+
+    @Test("a worked solution that contradicts its answer is counted")
+    func contradictingSolution() async throws {
+        let wrong = #"{"prompt":"odd","answer":12,"solution":"Add them up.\n#### 13"}"#
+        let right = #"{"prompt":"q§","answer":§,"solution":"It is <<§*1=§>>§."}"#
+        let reader = try await read([wrong], row: right, by: AnswerVerifier(.number))
+        #expect(reader.job.rows[0].response == "12")
+        #expect(reader.notes.contains { $0.hasPrefix("1 worked solution left out") && $0.hasSuffix("(rows:1)") })
+        let plain = try plainTask(wrong, by: AnswerVerifier(.number))
+        let agreeing = try plainTask(wrong.replacing("13", with: "12"), by: AnswerVerifier(.number))
+        #expect(plain.remarks.contains { $0.hasSuffix("only the answer is learned") })
+        #expect(agreeing.remarks.isEmpty)
+    }
 }
