@@ -41,8 +41,8 @@ struct SplitDraw {
         }
         if !keepsPassages && !rest.isEmpty {
             if isSkewed(.heldOut, size: heldOut) || isSkewed(.sealed, size: sealed) { stratify(heldOut: heldOut, sealed: sealed) }
-            if heldOut > 0 { holdOutMissingLabels() }
         }
+        if heldOut > 0 { holdOutMissingLabels(from: groups) }
         trainOnEveryLabel()
     }
 
@@ -88,16 +88,22 @@ struct SplitDraw {
         }
     }
 
-    /// Gives validation a unit of each label that it lacks; the test stays proportional.
-    private mutating func holdOutMissingLabels() {
+    /// Gives validation a unit, or a whole passage, for each label that it lacks; the test stays proportional.
+    private mutating func holdOutMissingLabels(from groups: [[Int]]) {
         var trained = labelCounts(in: .train)
         var present = Set(labelCounts(in: .heldOut).keys)
-        for index in candidates where units[index].split == nil {
-            let labels = units[index].labels
-            guard !present.isSuperset(of: labels), labels.allSatisfy({ trained[$0, default: 0] >= Self.fewestToSpare }) else { continue }
-            units[index].split = .heldOut
-            present.formUnion(labels)
-            for label in labels { trained[label, default: 0] -= 1 }
+        for group in groups where units[group[0]].split == nil {
+            let moved = labelCounts(of: group)
+            if present.isSuperset(of: moved.keys) { continue }
+            // Training keeps at least half of each label's units.
+            let canSpare = moved.allSatisfy { entry in
+                let needed: Int = max(Self.fewestToSpare, 2 * entry.value)
+                return trained[entry.key, default: 0] >= needed
+            }
+            guard canSpare else { continue }
+            for index in group { units[index].split = .heldOut }
+            present.formUnion(moved.keys)
+            for (label, count) in moved { trained[label, default: 0] -= count }
         }
     }
 
