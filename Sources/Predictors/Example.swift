@@ -8,11 +8,42 @@ struct Example: Sendable {
     private(set) var words: [Word]
     /// Nil if the row has no answer that a task head could give.
     var target: Target?
+    let division: Word.Division?
 
-    init(texts: [String], target: Target?, kind: Target.Kind) {
+    init(texts: [String], target: Target?, kind: Target.Kind, division: Word.Division? = nil) {
         self.texts = texts
         self.target = target
-        words = kind == .entities || kind == .passage ? Word.all(in: texts[texts.count - 1]) : []
+        self.division = division
+        words = kind == .entities || kind == .passage ? Word.all(in: texts[texts.count - 1], division: division) : []
+    }
+
+    /// The rows with the longest words that fit their spans.
+    ///
+    /// Shorter words cost tokens and are less familiar to an encoder, so they have to make over 1 % of the spans exact.
+    static func fittingWords(of examples: [Example], kind: Target.Kind) -> [Example] {
+        func widened(in rows: [Example]) -> Int { rows.reduce(0) { $0 + $1.widenedSpans } }
+        let spanCount: Int = examples.reduce(0) { $0 + $1.spans.count }
+        let tolerated = spanCount / 100
+        var best = examples
+        for division in Word.Division.allCases where widened(in: best) > tolerated {
+            let finer: [Example] = examples.map { Example(texts: $0.texts, target: $0.target, kind: kind, division: division) }
+            if widened(in: best) - widened(in: finer) > tolerated { best = finer }
+        }
+        return best
+    }
+
+    /// The number of spans that begin or end inside a word, and so are learned with all of it.
+    var widenedSpans: Int {
+        spans.count { given in
+            guard let touched = words(in: given) else { return false }
+            let learned: Range<Int> = span(of: touched, type: given.type).range
+            return learned.lowerBound < given.range.lowerBound || learned.upperBound > given.range.upperBound
+        }
+    }
+
+    private var spans: [Target.Span] {
+        guard case .spans(let all) = target else { return [] }
+        return all
     }
 
     /// The words, each with a space before it unless it is the first or touches the previous one.
@@ -49,15 +80,26 @@ struct Example: Sendable {
 
 /// The unit that taggers label, which is the same for all tokenizers, so that their logits can be added.
 struct Word: Sendable, Hashable {
+    /// A further division of runs of letters and digits, from coarse to fine; stored models depend on it.
+    enum Division: String, Sendable, Hashable, Codable, CaseIterable {
+        /// Between digits and letters, as in `5kg`.
+        case digits
+        /// Also around each Hangul syllable, since Korean joins particles to names.
+        case syllables
+    }
+
     var text: String
     /// Offsets in Unicode scalars.
     var range: Range<Int>
 
     /// Thai, Lao, Myanmar, Khmer and kana, which like ideographs have no spaces between words.
     private static let unspacedScripts: [ClosedRange<UInt32>] = [0x0E00...0x0EFF, 0x1000...0x109F, 0x1780...0x17FF, 0x3040...0x30FF]
+    /// Conjoining jamo and composed syllables.
+    private static let hangul: [ClosedRange<UInt32>] = [0x1100...0x11FF, 0xAC00...0xD7A3]
 
     /// Divides a text into runs of letters and digits, and single other characters.
-    static func all(in text: String) -> [Word] {
+    static func all(in text: String, division: Division? = nil) -> [Word] {
+        let scripts: [ClosedRange<UInt32>] = division == .syllables ? unspacedScripts + hangul : unspacedScripts
         var words: [Word] = []
         var offset = 0
         var isInRun = false
@@ -66,9 +108,10 @@ struct Word: Sendable, Hashable {
             let isUnspaced =
                 !character.isASCII
                 && character.unicodeScalars.contains { scalar in
-                    scalar.properties.isIdeographic || unspacedScripts.contains { $0.contains(scalar.value) }
+                    scalar.properties.isIdeographic || scripts.contains { $0.contains(scalar.value) }
                 }
             let continuesRun = (character.isLetter || character.isNumber) && !isUnspaced
+            if division != nil, words.last?.text.last?.isNumber != character.isNumber { isInRun = false }
             if isInRun && continuesRun {
                 words[words.count - 1].text.append(character)
                 words[words.count - 1].range = words[words.count - 1].range.lowerBound..<end

@@ -53,7 +53,7 @@ struct Leaderboard {
 
     init(job: Job, codec: AnswerCodec, space: OutputSpace, cores: Cores) {
         rows = job.answered(.heldOut)
-        examples = rows.map { Example($0, codec: codec) }
+        examples = rows.map { Example($0, codec: codec, division: space.wordDivision) }
         measure = JobMeasure.primary(for: job.header)
         self.codec = codec
         self.space = space
@@ -136,7 +136,7 @@ struct Leaderboard {
 }
 
 extension Example {
-    init(_ row: Job.Row, codec: AnswerCodec) {
-        self.init(texts: codec.texts(in: row.prompt), target: codec.target(of: row), kind: codec.kind)
+    init(_ row: Job.Row, codec: AnswerCodec, division: Word.Division? = nil) {
+        self.init(texts: codec.texts(in: row.prompt), target: codec.target(of: row), kind: codec.kind, division: division)
     }
 }

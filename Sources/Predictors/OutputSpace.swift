@@ -18,10 +18,13 @@ struct OutputSpace: Sendable, Hashable, Codable {
     var threshold = 0.5
     /// The most words of an answer in a passage.
     private(set) var longestAnswer = 30
+    /// Nil if runs of letters and digits stay whole.
+    let wordDivision: Word.Division?
 
     /// The space of a job with so many labels or types.
     init(_ kind: Target.Kind, names: [String], training examples: [Example]) {
         self.kind = kind
+        wordDivision = examples.first?.division
         width = Self.outputNames(kind, names: names).count
         allowsEmpty = examples.contains { $0.target == .labels([]) || $0.target == .spans([]) }
         var scores: [Double] = []

@@ -35,11 +35,20 @@ package struct Predictor: Sendable {
 
         static let fileName = "autodidact-predictor.json"
 
-        var format = 1
+        let format: Int
         let name: String
         let codec: AnswerCodec
         let output: OutputSpace
         let members: [Entry]
+
+        init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry]) {
+            // A program that reads only format 1 would ignore the division, and answer wrongly.
+            format = output.wordDivision == nil ? 1 : 2
+            self.name = name
+            self.codec = codec
+            self.output = output
+            self.members = members
+        }
     }
 
     private let card: Card
@@ -82,7 +91,7 @@ package struct Predictor: Sendable {
 
     private func predict(_ prompts: [String]) throws -> [Prediction] {
         let space = card.output
-        let examples = prompts.map { Example(texts: codec.texts(in: $0), target: nil, kind: space.kind) }
+        let examples = prompts.map { Example(texts: codec.texts(in: $0), target: nil, kind: space.kind, division: space.wordDivision) }
         let parts = try members.map { try $0.logits(of: examples, in: space, cores: cores) }
         return try Blend.sum(parts.map(\.rows), weights: card.members.map(\.weight)).enumerated().map { row, logits in
             guard logits.allSatisfy(\.isFinite) else { throw JobError("the weights of the \(name.shown) overflow; export the model again") }
@@ -114,8 +123,8 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard format == 1 else {
-                throw JobError("\(file.path.shown) has format \(format), and this program reads 1; use a newer release")
+            guard format == 1 || format == 2 else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 and 2; use a newer release")
             }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {

@@ -79,7 +79,8 @@ package struct PredictorSearch {
         let rows = job.answered(.train)
         let key = SeedTree(root: seed)("predictors")
         let order = rows.indices.map { (key: key("row", $0).key, row: $0) }.sorted { $0.key < $1.key }
-        let located = order.map { Example(rows[$0.row], codec: codec) }.filter { $0.target != nil }
+        let all: [Example] = Example.fittingWords(of: rows.map { Example($0, codec: codec) }, kind: codec.kind)
+        let located: [Example] = order.map { all[$0.row] }.filter { $0.target != nil }
         examples = located.flatMap { $0.parts(for: codec.kind) }
         testRows = job.answered(.sealed).count
         space = OutputSpace(codec.kind, names: codec.names, training: located)
@@ -93,6 +94,11 @@ package struct PredictorSearch {
             notes.append(
                 "the cheap models leave out \(counted(rows.count - located.count, "training row")) whose answer is not found in the text "
                     + "(line \(first.line))")
+        }
+        let widened: [Int] = all.map(\.widenedSpans)
+        if let first = widened.firstIndex(where: { $0 > 0 }) {
+            let spans: String = counted(widened.reduce(0, +), "training span")
+            notes.append("the cheap models mark whole words, so they widen \(spans) with an end inside a word (line \(rows[first].line))")
         }
     }
 

@@ -44,6 +44,21 @@ struct OutputSpaceTests {
         #expect(words.map(\.range) == [0..<3, 4..<7, 7..<8, 8..<9, 9..<10, 10..<11])
     }
 
+    @Test("words are divided further only if that makes over 1 % of the spans exact")
+    func divisions() {
+        func fitted(_ texts: [String]) -> [String] {
+            let target = Target.spans([Target.Span(0..<2, type: 0)])
+            let given: [Example] = texts.map { Example(texts: [$0], target: target, kind: .passage) }
+            return Example.fittingWords(of: given, kind: .passage)[0].spacedWords
+        }
+        #expect(fitted(["서울 25kg"]) == ["서울", " 25kg"])
+        #expect(fitted(["25kg 서울"]) == ["25", "kg", " 서울"])
+        #expect(fitted(["서울에 25kg"]) == ["서", "울", "에", " 25", "kg"])
+        #expect(fitted(["Als 25kg"]) == ["Als", " 25kg"])
+        let rare: [String] = ["25kg"] + [String](repeating: "25 kg", count: 99)
+        #expect(fitted(rare) == ["25kg"])
+    }
+
     @Test("a blend gives a misleading model little weight")
     func blend() throws {
         let examples = (0..<200).map { Example(texts: [""], target: .label($0 % 2), kind: .label) }

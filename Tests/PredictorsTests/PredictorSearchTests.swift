@@ -117,4 +117,28 @@ struct PredictorSearchTests {
             #expect(throws: Predictor.damage(of: card)) { try Predictor(folder: folder, cores: Cores(1)) }
         }
     }
+
+    @Test(
+        "a stored predictor marks a part of a word, and spans that it cannot mark are noted",
+        arguments: [("서울", "에서 만나요", 2), ("5", "kg of rice", 2), ("서울", " 여행", 1)])
+    func partsOfWords(entity: String, rest: String, format: Int) async throws {
+        let answer = #"[["\#(entity)", "a"]]"#
+        var rows: [Job.Row] = (0..<60).map { (line: Int) -> Job.Row in
+            Job.Row(line: line, prompt: entity + rest, reference: answer, response: answer, split: line < 10 ? .heldOut : .train)
+        }
+        rows.append(Job.Row(line: 60, prompt: "Oslos port", reference: #"[["Oslo", "a"]]"#))
+        let job = Job(header: Job.Header(name: "parts", kind: .entities, columns: JobColumns()), rows: rows)
+        let codec = try #require(AnswerCodec(job))
+        try await inFolder { folder in
+            var search = PredictorSearch(job: job, codec: codec, seed: 1, cores: Cores(1), seconds: 1e6, clock: ManualClock()) { _, best in
+                try best?.save(to: folder)
+            }
+            let notes = try search.run(encoders: [])
+            #expect(notes == ["the cheap models mark whole words, so they widen 1 training span with an end inside a word (line 60)"])
+            let answers = try await Predictor(folder: folder, cores: Cores(1)).predictions(for: [entity + rest])
+            #expect(answers.map(\.response) == [answer])
+            let card = try Data(contentsOf: folder.appending(path: Predictor.Card.fileName))
+            #expect(try JSONDecoder().decode(Predictor.Card.self, from: card).format == format)
+        }
+    }
 }
