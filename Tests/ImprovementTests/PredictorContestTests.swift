@@ -143,6 +143,22 @@ struct PredictorContestTests {
         #expect(message.hasPrefix("--instruction is for a language model"))
     }
 
+    @Test("nested entities that keep predictors out are noted, and are the reason of the refusal")
+    func nestedEntities() async throws {
+        let rows = (1...100).map { (line: Int) -> String in
+            let inner = line > 85 ? #", {"text": "Ulm", "type": "city"}"# : ""
+            return #"{"prompt": "Bank of Ulm \#(line)", "answer": [{"text": "Bank of Ulm", "type": "firm"}\#(inner)]}"#
+        }
+        var nested = ImprovementRequest(file: try scratch.write("nested.jsonl", rows))
+        nested.by = .encoder
+        nested.embeddings = "words"
+        let reason = "in 15 rows values overlap or are not found in the text (first \(nested.file):86)"
+        let notes: [String] = try await scratch.job("nested.jsonl", rows).notes
+        #expect(notes.contains { $0.hasSuffix(reason) }, "\(notes)")
+        let message = await refusal { _ = try await nested.run(in: try scratch.store(), environment: environment()) }
+        #expect(message.contains(reason) && !message.contains("--kind"), "\(message)")
+    }
+
     @Test("the search leaves the language model its least time, and that needs a clear lead to win")
     func rules() {
         let seconds = [10.0, 50, 100].map { PredictorContest.searchSeconds(limit: 100, leaving: $0).rounded() }

@@ -17,10 +17,12 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     private let hasSingleMessages: Bool?
 
     /// Infers the form from the answered rows; nil if no task head can give these answers.
-    package init?(_ job: Job) {
+    package init?(_ job: Job) { self.init(job, leastShare: Self.leastLocatedShare) }
+
+    private init?(_ job: Job, leastShare: Double) {
         let rows = job.rows.filter { $0.reference != nil }
         guard job.header.harness == nil, job.header.verifier == nil, !job.hasTools, !rows.isEmpty,
-            let found = Self.inferred(from: rows, header: job.header)
+            let found = Self.inferred(from: rows, header: job.header, leastShare: leastShare)
         else { return nil }
         form = found.form
         layout = found.layout
@@ -93,10 +95,24 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     /// The least share of answers that must be found in their texts; a head that marks spans can give no others.
     static let leastLocatedShare = 0.9
 
+    /// The reason why a job of entities or passages has no codec; nil if it has one, or is another job.
+    ///
+    /// Objects and short answers count as such a job if at least half of them are found in their texts.
+    package static func objection(to job: Job, place: (Job.Row) -> String) -> String? {
+        let marksSpans = job.header.kind == .entities || job.header.kind == .passages
+        guard job.header.codec == nil, let codec = AnswerCodec(job, leastShare: marksSpans ? 0 : 0.5) else { return nil }
+        let missed: [Job.Row] = job.rows.filter { $0.reference != nil && codec.target(of: $0) == nil }
+        guard let first = missed.min(by: { $0.line < $1.line }) else { return nil }
+        let fault = codec.kind == .passage ? "the answer is not found in the passage" : "values overlap or are not found in the text"
+        let percent = Int((100 * leastLocatedShare).rounded())
+        return "encoders and models on words need \(percent) % of the answers to be parts of their texts, and in "
+            + "\(counted(missed.count, "row")) \(fault) (first \(place(first)))"
+    }
+
     /// At most 1,000 rows, evenly spaced, because files are often ordered.
     static func sample(of rows: [Job.Row]) -> [Job.Row] { stride(from: 0, to: rows.count, by: rows.count / 1_000 + 1).map { rows[$0] } }
 
-    private static func inferred(from rows: [Job.Row], header: Job.Header) -> (form: Form, layout: PromptLayout)? {
+    private static func inferred(from rows: [Job.Row], header: Job.Header, leastShare: Double) -> (form: Form, layout: PromptLayout)? {
         let layout = header.columns.prompt.count == 2 ? PromptLayout.columns(names: header.columns.prompt, isReversed: false) : .whole
         let answers = rows.compactMap { $0.response ?? $0.reference }
         switch header.kind {
@@ -111,18 +127,20 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
             return (.score(form: scores), layout)
         case .objects, .entities:
             if let labels = LabelForm(flags: answers) { return (.labels(form: labels), layout) }
-            if let entities = EntityForm(rows, mayOmitMembers: header.kind == .entities) { return (.entities(form: entities), .whole) }
+            if let entities = EntityForm(rows, mayOmitMembers: header.kind == .entities, leastShare: leastShare) {
+                return (.entities(form: entities), .whole)
+            }
             guard header.kind == .objects, let labels = LabelForm(vectors: answers) else { return nil }
             return (.labels(form: labels), layout)
         case .passages, .shortAnswers:
-            guard let parted = passageLayout(of: rows, header: header) else { return nil }
+            guard let parted = passageLayout(of: rows, header: header, leastShare: leastShare) else { return nil }
             return (.passage, parted)
         default: return nil
         }
     }
 
     /// The division of prompts into a question and a passage that holds the answer; nil if there is none.
-    private static func passageLayout(of rows: [Job.Row], header: Job.Header) -> PromptLayout? {
+    private static func passageLayout(of rows: [Job.Row], header: Job.Header, leastShare: Double) -> PromptLayout? {
         let answerable = sample(of: rows.filter { $0.reference != PassageVerifier.noAnswer })
         let columns = header.columns.prompt
         var layouts: [PromptLayout] = [.questionLast, .questionFirst]
@@ -134,7 +152,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
             }
         }
         let best = counts[1] > counts[0] ? 1 : 0
-        return counts[best] > 0 && Double(counts[best]) >= leastLocatedShare * Double(answerable.count) ? layouts[best] : nil
+        return !answerable.isEmpty && Double(counts[best]) >= leastShare * Double(answerable.count) ? layouts[best] : nil
     }
 
     /// The place of a row's answer in its passage; of several, the one with the most words of the question around it.

@@ -18,10 +18,10 @@ struct EntityForm: Sendable, Hashable, Codable {
     private let scheme: TagScheme?
     private let fields: [Field]
 
-    /// Infers the form of answered rows; nil unless nearly all of their entities are parts of their texts.
+    /// Infers the form of answered rows; nil unless `leastShare` of those with entities have them as parts of their texts.
     ///
     /// - Parameter mayOmitMembers: Whether a response is right without the members of entities that a head cannot predict.
-    init?(_ rows: [Job.Row], mayOmitMembers: Bool) {
+    init?(_ rows: [Job.Row], mayOmitMembers: Bool, leastShare: Double) {
         let written: [String] = rows.map { $0.response ?? $0.reference ?? "" }
         let parsed: [EntityAnswer?] = written.map { EntityAnswer($0) }
         let answers: [EntityAnswer] = parsed.compactMap { $0 }
@@ -46,7 +46,7 @@ struct EntityForm: Sendable, Hashable, Codable {
                     return (EntityAnswer(answer)?.entities ?? [], IndexedText(row.prompt))
                 })
         }
-        guard locatesMost(of: sample) else { return nil }
+        guard locates(leastShare, of: sample) else { return nil }
     }
 
     /// Whether a decoded form has the parts that its notation needs.
@@ -99,9 +99,9 @@ struct EntityForm: Sendable, Hashable, Codable {
         return wrapper.map { JSONLine.object(keys: [$0], values: [list]) } ?? list
     }
 
-    private func locatesMost(of rows: [Job.Row]) -> Bool {
+    private func locates(_ share: Double, of rows: [Job.Row]) -> Bool {
         let located = rows.count { spans(of: $0.response ?? $0.reference ?? "", in: $0.prompt) != nil }
-        return Double(located) >= AnswerCodec.leastLocatedShare * Double(rows.count)
+        return Double(located) >= share * Double(rows.count)
     }
 
     private func object(of entities: [EntityAnswer.Entity]) -> String {

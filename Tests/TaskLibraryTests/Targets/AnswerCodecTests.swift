@@ -97,6 +97,19 @@ struct AnswerCodecTests {
         #expect(Self.job(.text, ["a text"]).header.codec == nil)
     }
 
+    @Test("answers that are not in their passages are counted, unless the job is of another kind")
+    func objections() {
+        func objection(_ kind: JobKind, _ answers: [String]) -> String? {
+            AnswerCodec.objection(to: Self.job(kind, answers, prompt: "Ida rows.\n\nWho rows?")) { $0.reference ?? "" }
+        }
+        let ending = "in 2 rows the answer is not found in the passage (first yes)"
+        #expect(objection(.shortAnswers, ["Ida", "Ida", "yes", "maybe"])?.hasSuffix(ending) == true)
+        #expect(objection(.passages, ["yes", "maybe"])?.hasSuffix(ending) == true)
+        #expect(objection(.shortAnswers, ["Ida", "yes", "maybe"]) == nil)
+        #expect(objection(.objects, [#"{"mood": "glad"}"#]) == nil)
+        #expect(objection(.passages, ["Ida"]) == nil)
+    }
+
     @Test("a stored codec whose parts do not fit together is refused")
     func inconsistent() throws {
         let cases: [(job: Job, written: String, damaged: String)] = [
