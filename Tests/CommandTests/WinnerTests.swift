@@ -70,8 +70,44 @@ extension CommandLineTests {
             }
         }
 
+        @Test("an encoder that reads letter case beats the model on words, and answers without the folder that it started from")
+        func encoder() async throws {
+            try await Workplace.with { place in
+                let lower = String(repeating: "x", count: 24)
+                for (name, numbers) in [("rows.csv", Array(100..<200)), ("new.csv", [210, 213, 211, 214])] {
+                    let rows: [String] = numbers.map { (number: Int) -> String in
+                        number % 7 < 3 ? "\(lower.uppercased()) \(number),red" : "\(lower) \(number),blue"
+                    }
+                    let content = "text,label\n" + rows.joined(separator: "\n")
+                    try Data(content.utf8).write(to: place.folder.appendingPathComponent(name))
+                }
+                let fixture = Program.root.appendingPathComponent("Tests/ParityTests/Fixtures/encoders/roberta")
+                let tiny = place.folder.appendingPathComponent("tiny")
+                try FileManager.default.copyItem(at: fixture.resolvingSymlinksInPath(), to: tiny)
+                let words = ["improve", "rows.csv", "--by", "encoder", "--embeddings", tiny.path, "--time", "1h", "--cores", "1"]
+                let result = try await Self.fields(words, in: place)
+                try FileManager.default.removeItem(at: tiny)
+                let id = try #require(result["id"] as? String)
+                let winner = try #require(result["winner"] as? String)
+                try await Self.checkCommands(on: id, winner: winner, bluePrompt: lower + " 215", in: place)
+                let card = try Self.text(of: "out/predictor/autodidact-predictor.json", in: place)
+                #expect(card.contains("encoder tiny") && !card.contains("linear model on words"), "\(card)")
+            }
+        }
+
+        @Test("offline and with an empty cache, improve says that it has no encoder, and the model on words answers")
+        func withoutEncoder() async throws {
+            try await Workplace.with { place in
+                try Self.writeRows(in: place)
+                let outcome = try await place.run("improve", "rows.csv", "--by", "encoder", "--time", "1h", "--cores", "1")
+                #expect(outcome.code == 0, "\(outcome)")
+                #expect(outcome.errors.contains("continuing without an encoder") && outcome.errors.contains("HF_HUB_OFFLINE"), "\(outcome)")
+                try await Self.checkMeasures(["last"], winner: "linear model on words", in: place)
+            }
+        }
+
         /// Lists, shows, reports and exports the improvement, and lets it and its export answer.
-        private static func checkCommands(on id: String, winner: String, in place: Workplace) async throws {
+        private static func checkCommands(on id: String, winner: String, bluePrompt: String = "lake 7", in place: Workplace) async throws {
             #expect(try await place.run("runs").output.split(separator: "\n").dropFirst().first?.hasPrefix(id) == true)
             #expect(try await place.run("runs", "verify", "last").code == 0)
             for words in [["runs", "show", "last"], ["report", "last"], ["export", "last", "--model", "out"]] {
@@ -89,7 +125,7 @@ extension CommandLineTests {
                 try await LocalServer.with([name], in: place) { server in
                     let match = try #require(server.program.errorsSoFar.firstMatch(of: /serving '(.*)' at/))
                     let served = String(match.output.1)
-                    let body = #"{"model": "\#(served)", "messages": [{"role": "user", "content": "lake 7"}]}"#
+                    let body = #"{"model": "\#(served)", "messages": [{"role": "user", "content": "\#(bluePrompt)"}]}"#
                     let answer = try await server.answer("/v1/chat/completions", body: body)
                     #expect(answer.contains(#""content":"blue""#), "\(answer)")
                 }
