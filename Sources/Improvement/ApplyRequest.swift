@@ -186,12 +186,17 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         if resumed > 0 { notify("Resuming after \(resumed) of \(counted(survey.rows, "row")).") }
         var skipped = 0
         while skipped < resumed { skipped += max(1, try stream.next(min(4_096, resumed - skipped)).count) }
+        var hasNotedFormula = survey.firstGuarded != nil
         while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
             try Task.checkCancellation()
             let answers = try await answering(try rows.map(survey.prompt))
             let lines = zip(rows, answers).map { row, answer -> String in
                 let cells: [RowOutput.AddedCell] = zip(names, columns.cells(of: answer)).map { ($0, $1.text, $1.isNumber) }
                 return format.line(row, adding: cells)
+            }
+            if !hasNotedFormula, let first = answers.firstIndex(where: { survey.guards(columns.cells(of: $0)) }) {
+                notify(survey.formulaNote(row: rows[first].number))
+                hasNotedFormula = true
             }
             if partial.state.flaws?.truncatedInputs == 0, let first = answers.firstIndex(where: { $0?.isInputTruncated == true }) {
                 notify("note: prompts that are longer than the encoder reads are cut (first \(file):\(rows[first].number))")

@@ -7,6 +7,8 @@ import Texts
 struct RowSurvey {
     private(set) var rows = 0
     private(set) var columns: [String] = []
+    /// The first row whose own cells or column names get an apostrophe in the output.
+    private(set) var firstGuarded: Int?
     private var isDelimited = false
     let contentHash: String
     private let path: String
@@ -35,7 +37,6 @@ struct RowSurvey {
         var stream = try stream()
         var prompts = 0
         var lastRow = 0
-        var firstGuarded: Int?
         var lacking: [String] = []
         let work = LongWork("reading \(path)", of: 0)
         defer { work.end() }
@@ -75,9 +76,7 @@ struct RowSurvey {
         if let line = stream.firstSkippedLine, line < lastRow {
             notify("note: blank lines and others that are no rows are left out (first \(path):\(line)), so later rows move up")
         }
-        if let firstGuarded {
-            notify("note: cells that look like formulas get an apostrophe (first \(path):\(firstGuarded)); a name in .jsonl keeps them")
-        }
+        if let firstGuarded { notify(formulaNote(row: firstGuarded)) }
         if let row = stream.firstRewrittenRow {
             notify("note: rows that are not valid JSON are rewritten, with null for NaN (first \(path):\(row))")
         }
@@ -109,6 +108,14 @@ struct RowSurvey {
         }
     }
 
+    /// Whether the output puts an apostrophe before one of these cells.
+    func guards(_ cells: [RowOutput.AddedCell]) -> Bool { separator != nil && cells.contains { Self.isFormula($0.text ?? "") } }
+
+    /// The note on the first row that gets an apostrophe.
+    func formulaNote(row: Int) -> String {
+        "note: cells that look like formulas get an apostrophe (first \(path):\(row)); a name in .jsonl keeps them"
+    }
+
     /// A name for a new column that no column of the file has.
     func freeName(_ name: String) -> String {
         columns.contains { $0.lowercased() == name.lowercased() } ? freeName("model_" + name) : name
@@ -130,9 +137,8 @@ struct RowSurvey {
     }
 
     private static func hasFormula(_ row: StreamedRow) -> Bool {
-        row.fields.contains { field in
-            let cell = RowOutput.cell(json: field.json)
-            return RowOutput.guarded(cell) != cell
-        }
+        row.fields.contains { isFormula($0.name) || isFormula(RowOutput.cell(json: $0.json)) }
     }
+
+    private static func isFormula(_ cell: String) -> Bool { RowOutput.guarded(cell) != cell }
 }

@@ -47,4 +47,25 @@ struct AppliedWinnerTests {
         let message = await refusal { _ = try await request.run(in: store, environment: environment) }
         #expect(message.contains("no language model"))
     }
+
+    @Test("an apostrophe before responses is noted once, with the first row")
+    func formulas() async throws {
+        let scratch = try Scratch()
+        let store = try scratch.store()
+        let given: [String] = (0..<140).map { (row: Int) -> String in row % 2 == 0 ? "snow \(row),cold" : "sand \(row),@warm" }
+        let file = try scratch.write("days.csv", ["text,label"] + given)
+        var improvement = ImprovementRequest(file: file, seconds: 600)
+        improvement.by = .encoder
+        improvement.embeddings = "words"
+        _ = try await improvement.run(in: store, environment: NoteLog().environment())
+        for (name, count) in [("a.csv", 1), ("a.tsv", 1), ("a.jsonl", 0)] {
+            let log = NoteLog()
+            _ = try await ApplyRequest(run: "last", file: file, output: scratch.path(name)).run(in: store, environment: log.environment())
+            let all: [String] = log.all.withLock { $0 }
+            let notes: [String] = all.filter { $0.contains("apostrophe") }
+            #expect(notes.count == count)
+            #expect(notes.allSatisfy { $0.contains("days.csv:3)") })
+            #expect(try scratch.text(name).contains("'@warm") == (count == 1))
+        }
+    }
 }
