@@ -50,7 +50,8 @@ package indirect enum ResponseShape: Sendable, Hashable, Codable {
         switch self {
         case .list: return .list(item: .value)
         case .object, .map: return .map(value: .value)
-        case .either, .literal: return .value
+        case .either(let shapes): return shapes.contains(where: { $0.generalised == nil }) ? nil : ResponseShape.value
+        case .literal: return .value
         case .cell: return nil
         case .value, .string, .number, .decimal, .expression: return self
         }
@@ -85,6 +86,11 @@ package indirect enum ResponseShape: Sendable, Hashable, Codable {
 
     /// A response that was cut off, without its unfinished item and with its brackets closed; other texts stay as they are.
     package func closing(_ response: String) -> String {
+        // A cell, or the text that stands for no label.
+        if case .either(let shapes) = self, case .cell? = shapes.first, case .literal(let texts)? = shapes.last, let empty = texts.first {
+            let closed = shapes[0].closing(response)
+            return closed.isEmpty ? empty : closed
+        }
         switch self {
         case .cell(let names, let separator):
             let items: [String] = response.split(separator: separator).map { String($0) }

@@ -22,9 +22,16 @@ extension ResponseShape {
         if header.kind == .scores { return .decimal }
         if header.kind == .calculations { return .expression }
         guard [JobKind.objects, .entities, .labelSets].contains(header.kind) else { return nil }
+        if case .labels(let form)? = header.codec?.form, let empty = form.emptyCell {
+            return .either(shapes: [cells(of: form, in: answers), .literal(texts: [empty])])
+        }
         let values: [String] = answers.map(\.withoutOuterSpace).filter { JSONNode.parts(of: $0) != nil }
         if 2 * values.count > answers.count { return inferred(from: values, isClosed: header.kind == .labelSets) }
         guard header.kind == .labelSets, case .labels(let form)? = header.codec?.form, !form.isVector else { return nil }
+        return cells(of: form, in: answers)
+    }
+
+    private static func cells(of form: LabelForm, in answers: [String]) -> ResponseShape {
         let separator: Character = LabelSetVerifier.separators.first { sign in answers.contains { $0.contains(sign) } } ?? ","
         return .cell(names: form.names, separator: String(separator))
     }

@@ -4,8 +4,8 @@ import Texts
 /// A job's labels, and the way in which one of them or a set is written.
 struct LabelForm: Sendable, Hashable, Codable {
     enum Notation: Sendable, Hashable, Codable {
-        /// Names with a separator between them.
-        case cell(separator: String)
+        /// Names with a separator between them; `empty` stands for no label, by default an empty cell.
+        case cell(separator: String, empty: String?)
         /// A JSON list of names or numbers.
         case list(isNumeric: Bool)
         /// A JSON object with one of two JSON values for each label.
@@ -79,6 +79,12 @@ struct LabelForm: Sendable, Hashable, Codable {
         if case .vector = notation { true } else { false }
     }
 
+    /// The text that stands for no label among cells; nil if there is none, or sets are not written as cells.
+    var emptyCell: String? {
+        guard case .cell(_, let empty) = notation else { return nil }
+        return empty
+    }
+
     /// Whether a decoded form has one key, and any level, for each label.
     var isConsistent: Bool { keys.count == names.count && (levels?.count ?? names.count) == names.count }
 
@@ -116,7 +122,7 @@ struct LabelForm: Sendable, Hashable, Codable {
         let chosen = labels.map { names[$0] }
         switch notation {
         case .name: return chosen.joined()
-        case .cell(let separator): return chosen.joined(separator: separator)
+        case .cell(let separator, let empty): return chosen.isEmpty ? empty ?? "" : chosen.joined(separator: separator)
         case .list(let isNumeric): return JSONLine.list(isNumeric ? chosen : chosen.map(\.jsonLiteral))
         case .vector(let yes, let no, let separator):
             let set: String = yes ?? "1"
@@ -143,7 +149,8 @@ struct LabelForm: Sendable, Hashable, Codable {
         }
         let spacings: [String] = [" \(sign) ", "\(sign) ", "\(sign)"]
         let separators: [String] = cells.compactMap { cell in spacings.first { cell.contains($0) } }
-        return LabelForm(names, .cell(separator: separators.commonestElement ?? ", "))
+        let empty: String? = lists.contains(where: { $0.isEmpty }) ? "[]" : nil
+        return LabelForm(names, .cell(separator: separators.commonestElement ?? ", ", empty: empty))
     }
 
     private static let scales: [[String]] = [

@@ -1,3 +1,4 @@
+import Autodidact
 import Foundation
 import Testing
 
@@ -28,7 +29,7 @@ struct AnswerCodecTests {
     static let sets: [[String]] = [
         [#"["A", "C"]"#, #"["B"]"#, "[]"], ["a, c", "b", ""], ["a|c", "b, or so", ""], ["[3, 7]", "[5]", "[]"],
         ["[1, 0, 1]", "[0, 1, 0]", "[0, 0, 0]"], ["1, 0, 1", "0, 1, 0", "0, 0, 0"],
-        ["[true, false, true]", "[false, true, false]", "[false, false, false]"],
+        ["[true, false, true]", "[false, true, false]", "[false, false, false]"], ["a|c", "b", "[]"],
         [#"{"z": 1, "y": 0, "x": 1}"#, #"{"z": 0, "y": 1, "x": 0}"#, #"{"z": 0, "y": 0, "x": 0}"#],
     ]
 
@@ -36,6 +37,24 @@ struct AnswerCodecTests {
     func labelSets(answers: [String]) throws {
         let expected: [Target] = [.labels([0, 2]), .labels([1]), .labels([])]
         #expect(try targets(of: Self.job(.labelSets, answers)) == expected)
+    }
+
+    @Test("cells admit [] for no label if the file has it, however often", arguments: [1, 5])
+    func emptyCells(count: Int) throws {
+        let answers: [String] = ["red|tan", "blue"] + [String](repeating: "[]", count: count)
+        let shape = try #require(ResponseShape(Self.job(.labelSets, answers)))
+        for text in ["[]", "blue|red"] { #expect(shape.admits(text), "\(text)") }
+        for text in ["red|[]", #"["red"]"#] { #expect(!shape.admits(text), "\(text)") }
+        #expect(shape.closing("red|bl") == "red")
+        #expect(shape.closing("[") == "[]")
+        #expect(shape.generalised == nil)
+        #expect(ResponseShape(Self.job(.labelSets, ["red|tan", "blue"]))?.admits("[]") == false)
+    }
+
+    @Test("a stored notation of cells needs no text for the empty set")
+    func storedCell() throws {
+        let notation = try JSONDecoder().decode(LabelForm.Notation.self, from: Data(#"{"cell":{"separator":"|"}}"#.utf8))
+        #expect(notation == LabelForm.Notation.cell(separator: "|", empty: nil))
     }
 
     @Test("labels and one-hot objects are single labels")
