@@ -52,14 +52,19 @@ extension ImprovementRequest {
     /// The codec with which predictors learn a job; nil if none competes.
     func contestedCodec(of job: Job) -> AnswerCodec? { admitsPredictors == true ? job.header.codec : nil }
 
-    /// Refuses the options that only a language model can follow.
-    func checkNeedsNoLanguageModel() throws(BadInput) {
+    /// The first option that only a language model can follow; nil if there is none.
+    var languageModelOption: String? {
         let given: KeyValuePairs<String, Bool> = [
             "--model": model != nil, "--instruction": instruction != nil, "--set": !settings.isEmpty, "--precision": precision != nil,
             "--maximum-tokens": maximumTokens != nil, "--calls": calls != nil, "--tokens": tokens != nil, "--notes": notes != nil,
             "--teacher": teacher != nil,
         ]
-        guard let option = given.first(where: { $0.value })?.key ?? harness?.option else { return }
+        return given.first(where: { $0.value })?.key ?? harness?.option
+    }
+
+    /// Refuses such an option.
+    func checkNeedsNoLanguageModel() throws(BadInput) {
+        guard let option = languageModelOption else { return }
         let remedy = option == "--model" ? "name the encoder with --embeddings" : "leave it out"
         let other = fromWinner == nil ? "leave --by out" : "start afresh without --from"
         throw BadInput("\(option) is for a language model, and --by encoder trains none; \(remedy), or \(other)")

@@ -45,6 +45,7 @@ final class Improver {
         let spent = watch.seconds
         let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
         let isContested = request.contestedCodec(of: prepared.job) != nil
+        let cheaper = isContested && request.languageModelOption == nil ? "add --by encoder" : "take a smaller --model"
         let name = try await request.fetchModels(environment: environment, pausing: &watch)
         try await asking?.label(&prepared, pausing: &watch)
         encoder = asking?.encoder
@@ -58,7 +59,6 @@ final class Improver {
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
             let enough = ImprovementRequest.advisedTime(least: least)
-            let cheaper = isContested ? "add --by encoder" : "take a smaller --model"
             throw BadInput(
                 "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows "
                     + "and be tested on this machine; give it at least --time \(enough), or \(cheaper)")

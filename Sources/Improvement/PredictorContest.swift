@@ -101,7 +101,7 @@ struct PredictorContest {
             }
             for note in try search.run(encoders: encoders) { open.note(note) }
         } else if state.trials.isEmpty {
-            open.note("the language model needs all the time, so no cheap model was tried; give it more --time, or add --by encoder")
+            open.note("the language model needs all the time, so no cheap model was tried; give it more --time")
         }
         try Task.checkCancellation()
         var testSeconds = try await enterEarlier()
