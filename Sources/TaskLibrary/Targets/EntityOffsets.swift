@@ -14,6 +14,7 @@ struct EntityOffsets: Sendable, Hashable, Codable {
     static func fitting(_ rows: [(entities: [EntityAnswer.Entity], text: IndexedText)]) -> EntityOffsets {
         var best = EntityOffsets()
         var most = 0
+        let stated: Int = rows.reduce(0) { count, row in count + row.entities.count { $0.start != nil } }
         for unit in Unit.allCases {
             for includesEnd in [false, true] {
                 let offsets = EntityOffsets(unit: unit, includesEnd: includesEnd)
@@ -23,7 +24,9 @@ struct EntityOffsets: Sendable, Hashable, Codable {
                         if row.text.isAtWordBoundaries(range) && row.text.trimmed(range) == range { fits += 1 }
                     }
                 }
-                guard fits > most else { continue }
+                // An inclusive end also fits by chance wherever a suffix of one letter follows, as Korean particles do.
+                let fitsByChance = includesEnd && unit != .tokens && 10 * fits < 9 * stated && 10 * most > stated
+                guard fits > most, !fitsByChance else { continue }
                 most = fits
                 best = offsets
             }

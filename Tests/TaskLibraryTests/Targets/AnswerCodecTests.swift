@@ -13,6 +13,17 @@ struct AnswerCodecTests {
         return job
     }
 
+    @Test(
+        "an end is inclusive if that fits the words, but not if it only fits where a particle follows",
+        arguments: [
+            ("서울에 부산에 대구 간다", #"[[0, 2, "LOC"], [4, 6, "LOC"], [8, 10, "LOC"]]"#),
+            ("NY, LA, DC now", #"[[0, 1, "LOC"], [4, 5, "LOC"], [8, 9, "LOC"]]"#),
+        ])
+    func inclusiveEnds(prompt: String, answer: String) throws {
+        let spans: [Target.Span] = [0..<2, 4..<6, 8..<10].map { Target.Span($0, type: 0) }
+        #expect(try targets(of: Self.job(.entities, [answer], prompt: prompt)) == [.spans(spans)])
+    }
+
     /// The targets of a job's rows, each of which must be written back as its row's answer, also by a stored codec.
     private func targets(of job: Job) throws -> [Target] {
         let stored = try Job(file: try job.file(), named: "rows")
