@@ -13,7 +13,7 @@ from .jobs import JOBS, Job, Row
 from .sentences import BiEncoder, Classifier, CrossEncoder, SetClassifier
 from .spans import Reader, Tagger
 from .tuning import Contest, Learner, search
-from .writing import RATES, Writer
+from .writing import Writer
 
 
 def learners(job: Job, rows: list[Row]) -> list[Learner]:
@@ -51,10 +51,9 @@ def main() -> None:
         validation = contest.trials
     else:
         writer = Writer(job, tasks, options.precision)
-        losses = {rate: writer.pilot_loss(rate, options.seconds) for rate in RATES}
-        validation = {f"loss at rate {rate:g}": loss for rate, loss in losses.items()}
+        validation = {}
         began = time.monotonic()
-        best = writer.trained(min(losses, key=lambda rate: losses[rate]), options.seconds)
+        best = writer.trained(options.seconds)
     seconds = time.monotonic() - began
     responses = best.answer(job.questions(job.tested(tasks)[: options.test_rows]))
     print(json.dumps({"method": best.name, "seconds": seconds, "validation": validation, "responses": responses}))

@@ -14,8 +14,8 @@ from trl import SFTConfig, SFTTrainer
 
 from .jobs import Candidate, Job, Row
 
-RATES = (4e-4, 1e-3)
-PILOT_SHARE = 0.08
+# The rate for a batch of eight that won on validation rows with this model and adapter; see README.md.
+RATE = 2e-3
 # The tokens of a batch; long rows get smaller batches, and so more steps and less padding.
 BATCH_TOKENS = 640
 
@@ -56,13 +56,12 @@ class Writer:
         examples = [{"prompt": self.prompt(row), "completion": [{"role": "assistant", "content": row[self.job.answer]}]} for row in rows]
         return Dataset.from_list(examples)
 
-    def trainer(self, rows: list[Row], validation: list[Row], folder: str) -> Any:
+    def trainer(self, rows: list[Row], folder: str) -> Any:
         settings = SFTConfig(
             output_dir=folder,
             use_cpu=True,
             bf16=self.is_half,
             per_device_train_batch_size=self.batch,
-            per_device_eval_batch_size=self.batch,
             max_steps=1_000_000,
             gradient_checkpointing=False,
             save_strategy="no",
@@ -74,22 +73,14 @@ class Writer:
             AutoModelForCausalLM.from_pretrained(self.job.model, dtype=torch.bfloat16 if self.is_half else torch.float32),
             args=settings,
             train_dataset=self.dataset(rows),
-            eval_dataset=self.dataset(validation) if validation else None,
             processing_class=self.tokenizer,
             peft_config=LoraConfig(task_type="CAUSAL_LM", r=16, lora_alpha=32, target_modules="all-linear"),
         )
 
-    def pilot_loss(self, rate: float, seconds: float) -> float:
-        """The loss on validation rows after a short training."""
+    def trained(self, seconds: float) -> Candidate:
+        rate = round(RATE * (self.batch / 8) ** 0.5, 4)
         with tempfile.TemporaryDirectory() as folder:
-            trainer = self.trainer(*self.job.split(self.rows, 12 * self.batch), folder)
-            trainer.add_callback(Deadline(rate, PILOT_SHARE * seconds))
-            trainer.train()
-            return round(float(trainer.evaluate()["eval_loss"]), 4)
-
-    def trained(self, rate: float, seconds: float) -> Candidate:
-        with tempfile.TemporaryDirectory() as folder:
-            trainer = self.trainer(self.rows, [], folder)
+            trainer = self.trainer(self.rows, folder)
             trainer.add_callback(Deadline(rate, seconds))
             trainer.train()
         model = trainer.model.merge_and_unload().eval()

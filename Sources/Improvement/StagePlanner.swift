@@ -159,6 +159,7 @@ struct StagePlanner: Sendable {
         }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
         if plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
+        if stages.isEmpty && plan.recipe == SFT.card.slug { plan.settings.merge(higherRate(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
 
@@ -170,11 +171,26 @@ struct StagePlanner: Sendable {
     /// Scripts/improving/README.md has the validation losses.
     private func smallerBatches(seconds: Double) -> [String: String] {
         guard defaults.settings["adapter.rank"] != nil, !isPlayed else { return [:] }
-        var batch = defaults.batch
-        while batch > smallestBatch, seconds < 200 * Double(batch) * costs.training { batch /= 2 }
+        let batch = fittingBatch(seconds: seconds)
         if batch == defaults.batch { return [:] }
         let steps = min(CountLimits.items, fineTuningSteps * defaults.batch / batch)
         return ["recipe.sequencesPerStep": "\(batch)", "recipe.steps": "\(steps)"]
+    }
+
+    /// The setting that doubles a new adapter's rate in a training of at most 1,000 steps; it falls with the batch's square root.
+    ///
+    /// Scripts/improving/README.md has the validation losses.
+    private func higherRate(seconds: Double) -> [String: String] {
+        guard defaults.settings["adapter.rank"] != nil, choosesByValidation, !isPlayed, !continues else { return [:] }
+        guard fineTuningSteps <= 1_000 || seconds <= 1_000 * Double(defaults.batch) * costs.training else { return [:] }
+        let share = Double(fittingBatch(seconds: seconds)) / Double(defaults.batch)
+        return ["recipe.learningRate": rate(2 * share.squareRoot())]
+    }
+
+    private func fittingBatch(seconds: Double) -> Int {
+        var batch = defaults.batch
+        while batch > smallestBatch, seconds < 200 * Double(batch) * costs.training { batch /= 2 }
+        return batch
     }
 
     /// Two rows or 160 tokens, and at most half a batch if labels are continued.

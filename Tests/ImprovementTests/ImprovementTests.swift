@@ -181,6 +181,16 @@ struct StagePlannerTests {
         #expect(try planner.next(after: [], left: 1_200, gateSpent: 0).get().settings["recipe.newShare"] == share)
     }
 
+    @Test(
+        "a short training of a new adapter has twice the rate",
+        arguments: [(500.0, false, "0.002"), (5_000, false, "0.001"), (500, true, "0.001")])
+    func rate(seconds: Double, continues: Bool, rate: String) throws {
+        var planner = planner(.objects, given: 5_000, isAdapted: true)
+        planner.choosesByValidation = true
+        planner.continues = continues
+        #expect(try planner.next(after: [], left: seconds, gateSpent: 0).get().settings["recipe.learningRate"] == rate)
+    }
+
     @Test("given answers come first, and a recipe is repeated until the gate refuses it")
     func order() throws {
         let promotions = [true, true, false, false, true]
