@@ -30,6 +30,8 @@ class Job:
     reference: Literal["peer", "given answers", "baselines"] = "peer"
     encoder: str = "sentence-transformers/all-MiniLM-L6-v2"
     model: str = "HuggingFaceTB/SmolLM2-135M-Instruct"
+    # The frequency penalty of TRL's responses, where it won on validation rows; see README.md.
+    penalty: float = 0
 
     @property
     def test(self) -> str:
@@ -96,8 +98,8 @@ JOBS = {
     "entities": Job("entities-train.jsonl", "entities", ("text",), "entities"),
     "passages": Job("passages-train.jsonl", "passages", ("context", "question"), "answer", encoder=READER),
     "descriptions": Job("descriptions-train.jsonl", "text", ("input",), "output"),
-    "summaries": Job("summaries-train.jsonl", "text", ("dialogue",), "summary", 300),
-    "commands": Job("commands-train.jsonl", "text", ("instruction",), "output"),
+    "summaries": Job("summaries-train.jsonl", "text", ("dialogue",), "summary", 300, penalty=0.5),
+    "commands": Job("commands-train.jsonl", "text", ("instruction",), "output", penalty=0.5),
     "geography": Job("geography-train.jsonl", "queries", ("question",), "query", 300),
     "sums": Job("sums-train.jsonl", "sums", ("question",), "equation"),
     "banking-few": Job("banking-few.csv", "labels", ("text",), "category", minutes=20, reference="given answers"),

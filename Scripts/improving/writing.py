@@ -3,6 +3,7 @@
 
 import tempfile
 import time
+from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
@@ -35,6 +36,18 @@ class Deadline(TrainerCallback):  # type: ignore[misc]
 
     def on_step_end(self, args: Any, state: Any, control: Any, **objects: Any) -> None:
         control.should_training_stop = time.monotonic() >= self.end
+
+
+@dataclass(frozen=True)
+class FrequencyPenalty:
+    """Lowers a token's logit for each time that the response has it, which transformers has no option for."""
+
+    penalty: float
+    prompt_tokens: int
+
+    def __call__(self, tokens: Any, logits: Any) -> Any:
+        written = tokens[:, self.prompt_tokens :]
+        return logits.scatter_add(1, written, torch.full_like(written, -self.penalty, dtype=logits.dtype))
 
 
 class Writer:
@@ -93,7 +106,8 @@ class Writer:
         for start in range(0, len(ordered), 4 * self.batch):
             part = ordered[start : start + 4 * self.batch]
             tokens = self.tokenizer(part, padding=True, padding_side="left", add_special_tokens=False, return_tensors="pt")
-            written = model.generate(**tokens, max_new_tokens=self.most_tokens, do_sample=False, use_cache=True)
-            texts = self.tokenizer.batch_decode(written[:, tokens["input_ids"].shape[1] :], skip_special_tokens=True)
+            penalty = FrequencyPenalty(self.job.penalty, tokens["input_ids"].shape[1])
+            written = model.generate(**tokens, logits_processor=[penalty], max_new_tokens=self.most_tokens, do_sample=False, use_cache=True)
+            texts = self.tokenizer.batch_decode(written[:, penalty.prompt_tokens :], skip_special_tokens=True)
             responses.update(zip(part, texts, strict=True))
         return [responses[prompt] for prompt in prompts]

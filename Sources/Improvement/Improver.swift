@@ -179,6 +179,23 @@ final class Improver {
         return labels == record.header.labels ? nil : GreedyAnswers(family: family, policy: model.trained.policy)
     }
 
+    /// Tries a frequency penalty on as many held-out rows as fit into these seconds; nil unless a local model writes free text.
+    private func choosePenalty(for answers: GreedyAnswers, known: (Problem) -> Episode?, seconds: Double) async throws -> PenaltyChoice? {
+        guard record.header.kind == .text, record.header.harness == nil, !open.job.job.hasTools, answers.policy is EmbeddedPolicy else {
+            return nil
+        }
+        // Each row is answered twice, and the loops take about as long again.
+        let affordable = min(128, max(16, seconds / (3 * planner.costs.answer)))
+        let problems = try answers.problems(.heldOut, atMost: Int(affordable))
+        let plain = problems.compactMap(known) + (try await answers.episodes(on: problems.filter { known($0) == nil }))
+        let choice = try await PenaltyChoice(plain: plain, scoring: JobScoring(record.header)) {
+            await answers.policy.setGreedyPenalty(PenaltyChoice.candidate)
+            return try await answers.episodes(on: problems)
+        }
+        if let note = choice.note { open.note(note) }
+        return choice
+    }
+
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
         let began = open.watch.seconds
         let runID = (stages.last(where: \.summary.isPromoted) ?? stages[0]).summary.runID
@@ -199,12 +216,22 @@ final class Improver {
         let choice = try await contest.choose(
             against: improved, known: { cache.greedy(of: hash, on: $0) }, base: { cache.greedy(of: baseHash, on: $0) },
             seconds: 0.4 * (deadline - began))
+        let decoding =
+            hash == baseHash
+            ? nil : try await choosePenalty(for: improved, known: { cache.greedy(of: hash, on: $0) }, seconds: 0.25 * (deadline - began))
+        // A base model gets the same help against loops, and an earlier result answers as it did.
+        let startPenalty: Float? = open.start == nil ? decoding?.penalty : try open.start?.card()?.frequencyPenalty
+        let penalty = hash == baseHash ? startPenalty : decoding?.penalty
+        await policy.setGreedyPenalty(penalty)
         if let earlier {
             start = .interleaved(contest.answers(of: earlier))
         } else if base != nil || choice.winner != nil || hash != baseHash {
             var answers = base ?? improved
             answers.isUntrained = open.start == nil
-            start = .last(answers) { [snapshot = model.base] in try await policy.restore(snapshot) }
+            start = .last(answers) { [snapshot = model.base, started = answers.policy] in
+                try await policy.restore(snapshot)
+                await started.setGreedyPenalty(startPenalty)
+            }
         }
         // A language model that wins has had little time kept back for its test, and gets a part of the limit's tolerance.
         if choice.winner == nil && !choice.heldOut.isEmpty { deadline += 0.1 * limit }
@@ -212,14 +239,17 @@ final class Improver {
         try await open.noteFewNewRows(answeredBy: winner)
         var test = FinalTest(
             improved: winner, weightsHash: hash, start: start, budget: .time(open.watch, deadline: deadline),
-            predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) }, validated: choice.heldOut,
+            predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) },
+            validated: decoding?.episodes ?? choice.heldOut,
             overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
         if choice.winner == nil, let given = stages.map(\.summary).lastBeforeSelfTeaching {
             let snapshot = try open.store.incumbent(of: given.runID)
             test.undoSelfTeaching = { try await policy.restore(snapshot) }
         }
-        let measured = try await test.run(known: cache)
+        // The gates' answers had no penalty.
+        let measured = try await test.run(known: penalty == nil ? cache : EvaluationCache())
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        result.frequencyPenalty = penalty.map { Double($0) }
         let computed = PrecisionInForce(of: model.trained.policy)
         (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
         return result

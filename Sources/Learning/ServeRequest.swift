@@ -140,7 +140,10 @@ public struct ServeRequest: Sendable {
         if let endpoint = source.endpoint { environment.notify = { [notify = environment.notify] in notify(endpoint.hidingKey(in: $0)) } }
         try await addEncoder(to: &options, environment: environment)
         // Other adapters may have learned answers of another form.
-        if learning == nil, adapters.isEmpty, let card = try source.card() { options.follow(card.job, learns: false) }
+        if learning == nil, adapters.isEmpty, let card = try source.card() {
+            options.follow(card.job, learns: false)
+            options.greedyPenalty = card.frequencyPenalty
+        }
         try source.adapters?.checkNames(besides: [name ?? source.name, name == nil ? source.longName : nil, options.encoder?.name])
         options.adapters = source.adapters?.served
         (options.notes, options.retracts) = (source.notebook.map(ServedNotes.init), source.retracts)

@@ -23,6 +23,8 @@ package struct ServerOptions: Sendable {
     package var computed: (@Sendable (String) -> String?)?
     /// The labels whose probabilities accompany such a response of an engine, if the request asks for them.
     package var labels: [String] = []
+    /// The frequency penalty of such a response, if it is greedy and the request states none.
+    package var greedyPenalty: Float?
     /// The adapters that requests may choose; nil for none.
     package var adapters: ServedAdapters?
     /// The notes that conversations get; nil for none.

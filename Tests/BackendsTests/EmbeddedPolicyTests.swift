@@ -42,6 +42,23 @@ struct EmbeddedPolicyTests {
         }
     }
 
+    @Test("a frequency penalty keeps greedy responses from repeating tokens, and leaves samples as they are")
+    func greedyPenalty() async throws {
+        let policy = try policy()
+        let requests = [SamplingRequest(prompt: policy.encode("loop"), count: 3, key: SeedTree(root: 5))]
+        func tokens() async throws -> [[TokenID]] {
+            try await policy.sample(requests, options: SamplingOptions(maximumTokens: 40), allowed: [], lastIsGreedy: true)[0].map(\.tokens)
+        }
+        let plain = try await tokens()
+        await policy.setGreedyPenalty(100)
+        let penalized = try await tokens()
+        #expect(Set(plain[2]).count < plain[2].count && Set(penalized[2]).count == penalized[2].count)
+        #expect(penalized[..<2] == plain[..<2])
+        #expect(try await policy.sample(requests, options: .greedy(maximumTokens: 40))[0][0].tokens == penalized[2])
+        await policy.setGreedyPenalty(nil)
+        #expect(try await tokens() == plain)
+    }
+
     @Test("a GRPO objective on fresh samples sees a ratio of exactly 1")
     func freshRatio() async throws {
         let policy = try policy()

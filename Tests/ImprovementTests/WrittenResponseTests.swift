@@ -42,6 +42,19 @@ struct WrittenResponseTests {
         #expect(earlier.confidence(ofLogprob: 0, tokens: 9, isTruncated: false) == 0.25)
     }
 
+    @Test(
+        "a frequency penalty is chosen only if responses are cut off and it scores higher",
+        arguments: [(StopReason.length, "the bus is late", true), (.length, "zzz", false), (.endOfText, "the bus is late", false)])
+    func penalty(end: StopReason, penalized: String, isChosen: Bool) async throws {
+        let reference = TextVerifier.reference(["the bus is late"])
+        let plain = episode("the bus the bus the bus", reference: reference, end: end)
+        let other = episode(penalized, reference: reference, end: .endOfText)
+        let scoring = JobScoring(Job.Header(name: "rows", kind: .text, columns: JobColumns()))
+        let choice = try await PenaltyChoice(plain: [plain], scoring: scoring) { [other] }
+        #expect(choice.penalty == (isChosen ? 0.5 : nil))
+        #expect(choice.episodes.map(\.response) == [isChosen ? penalized : plain.response])
+    }
+
     @Test("the mark of a malformed response is the last column")
     func malformed() {
         let columns = AddedColumns(marksTruncation: true, marksMalformed: true)

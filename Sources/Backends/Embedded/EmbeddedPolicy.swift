@@ -34,6 +34,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     private let form: SnapshotForm
     /// The mix whose weights learn in place of the adapter's factors.
     private let mix: LearnedMix?
+    /// The frequency penalty of greedy responses; samples have none, and so stay on-policy.
+    private(set) var greedyPenalty: Float = 0
 
     /// A policy over a model that was opened or made, or over an adapter of it; without a conversation it is asked in plain text.
     ///
@@ -133,7 +135,10 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     package func sample(
         _ requests: [SamplingRequest], options: SamplingOptions, allowed: [[TokenID]], lastIsGreedy: Bool
     ) async throws -> [[Completion]] {
-        try await sample(requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, with: sampler)
+        if greedyPenalty > 0, allowed.isEmpty, lastIsGreedy || options.temperature == 0 {
+            return try await samplePenalized(requests, options: options)
+        }
+        return try await sample(requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, with: sampler)
     }
 
     /// The same with any sampler of this model.
@@ -149,6 +154,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         }
         return sampled.map { $0.map(Completion.init) }
     }
+
+    func penalizeGreedy(by penalty: Float) { greedyPenalty = penalty }
 
     /// The end of a turn in the model's conversation format, else its first end-of-text token.
     public nonisolated var endOfTurn: TokenID? { conversation.endOfTurn ?? model.generation.eosTokenIDs.first }

@@ -42,6 +42,8 @@ public final class EmbeddedEngine: GenerationEngine {
     private let cores: Cores
     private let limits: Limits
     private let queue: RequestQueue
+    /// Added to the frequency penalty of every request.
+    private let frequencyPenalty: Float
     /// The weights' identifier.
     public let weights: String?
     /// As the model's own chat template writes calls, and as text if it has no place for them; nil for a model that knows no messages.
@@ -67,8 +69,9 @@ public final class EmbeddedEngine: GenerationEngine {
 
     private init(
         _ model: ModelDirectory, conversation: ConversationEncoder, adapter: LowRankAdapter?, mix: AdapterMix, weights: String?,
-        limits: Limits, cores: Cores, queue: RequestQueue
+        limits: Limits, cores: Cores, queue: RequestQueue, frequencyPenalty: Float = 0
     ) {
+        self.frequencyPenalty = frequencyPenalty
         (self.model, self.conversation, self.adapter, self.limits, self.cores) = (model, conversation, adapter, limits, cores)
         (self.mix, self.weights, self.queue) = (mix, weights, queue)
         toolCallForm = conversation.toolCallForm
@@ -86,6 +89,13 @@ public final class EmbeddedEngine: GenerationEngine {
         return EmbeddedEngine(
             model, conversation: conversation ?? self.conversation, adapter: adapter, mix: adapters, weights: weights, limits: limits,
             cores: cores, queue: queue)
+    }
+
+    /// The same engine, with a frequency penalty for all requests that are submitted through the result.
+    func penalizing(by penalty: Float) -> EmbeddedEngine {
+        EmbeddedEngine(
+            model, conversation: conversation, adapter: adapter, mix: mix, weights: weights, limits: limits, cores: cores, queue: queue,
+            frequencyPenalty: penalty)
     }
 
     /// As many rows as a sampler would continue together, and not so many that their caches pass `bytes`; at least one.
@@ -162,6 +172,8 @@ public final class EmbeddedEngine: GenerationEngine {
         precondition(
             (1...limits.waiting).contains(request.sequences) && request.keys.count == request.prompts.count,
             "a request of \(request.sequences) sequences")
+        var request = request
+        request.penalties.frequency += frequencyPenalty
         return try queue.enter(request, as: RequestQueue.Variant(adapters: mix, stopTokens: stopTokens), weights: weights)
     }
 

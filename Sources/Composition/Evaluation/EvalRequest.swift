@@ -263,6 +263,9 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             options.adapter = place == 0 ? adapter : nil
             options.jobInstruction = rows.instruction(of: place)
             var policy = try await MeasuredPolicy(model, options, settings: backend, host: host)
+            let adapted = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
+            let card = try adapted?.card() ?? entry.card
+            await policy.policy.setGreedyPenalty(card?.frequencyPenalty)
             if let guidance, place == 0 { policy = try policy.guided(weight: guidance) }
             if let answers { policy.keep(answers) }
             measured.append(policy)

@@ -28,6 +28,8 @@ package struct JobCard: Sendable, VersionedFile {
     package let isPlayed: Bool
     /// The map from a response's probability to its confidence; nil unless that test or an export made one.
     package private(set) var calibration: Calibration?
+    /// The frequency penalty of greedy responses in that test; nil for none.
+    package private(set) var frequencyPenalty: Float?
     /// The line break that ended all prompts of the run, or an empty text; nil unless an export made the calibration.
     package private(set) var promptEnding: String?
     /// The run's conversation format if the exported chat template does not write it with the instruction; else nil.
@@ -69,6 +71,7 @@ package struct JobCard: Sendable, VersionedFile {
         // If a predictor won, the test and its calibration are those of the predictor.
         isTested = record?.result?.weightsHash == run.weightsHash && record?.result?.winner == nil
         calibration = isTested ? record?.calibration : nil
+        frequencyPenalty = isTested ? record?.result?.frequencyPenalty.map { Float($0) } : nil
         let isStage = record?.result?.stages.contains { $0.runID == run.id } == true
         improvement = isStage && record?.result?.weightsHash == run.weightsHash ? record?.result?.id : nil
     }
@@ -83,7 +86,9 @@ package struct JobCard: Sendable, VersionedFile {
     /// The card in an exported folder; nil if it has none.
     static func read(in source: CardSource) throws -> JobCard? {
         guard let card = try load(from: source) else { return nil }
-        guard 1...CountLimits.repetitions ~= card.maximumTokens, card.calibration?.steps.isEmpty != true else {
+        guard 1...CountLimits.repetitions ~= card.maximumTokens, card.calibration?.steps.isEmpty != true,
+            0...2 ~= card.frequencyPenalty ?? 0
+        else {
             throw damage(in: source.url)
         }
         return card.portable

@@ -23,7 +23,12 @@ extension ImprovementResult {
             : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
         return "Measured\(winner == nil ? computed : "") on \(rows): \(measure). Brackets hold 95 % intervals.\(disagreement)"
-            + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "")
+            + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "") + penaltyCaveat
+    }
+
+    private var penaltyCaveat: String {
+        guard let frequencyPenalty else { return "" }
+        return " Responses had a frequency penalty of \(frequencyPenalty) against loops; other programs need it too."
     }
 
     /// The sentences that name the model which answers, the gain of self-teaching, and the baselines which do as well.

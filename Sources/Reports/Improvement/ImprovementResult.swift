@@ -244,6 +244,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var encoderCommand: String?
     /// The gain from the model's own answers; nil if no such stage ran and nearly all training rows have a given answer.
     public var selfTeaching: SelfTeaching?
+    /// The frequency penalty with which the improved model writes greedy responses; nil for none.
+    public var frequencyPenalty: Double?
 
     /// A part of the test rows of a continued improvement.
     public struct Group: Sendable, Hashable, Codable {

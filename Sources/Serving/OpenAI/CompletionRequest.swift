@@ -116,6 +116,7 @@ struct CompletionRequest: Sendable, Hashable {
     var solver: ServedSolver?
     /// Whether the client has chosen a temperature.
     var statesTemperature = false
+    var statesFrequencyPenalty = false
     /// Whether the response includes the solver's trace.
     var returnsTrace = false
     /// The end user, if the request names one; it selects the memory's entries and a partition of the prefix cache.
@@ -184,7 +185,9 @@ extension CompletionRequest {
         // A top-p of 0 leaves only the most probable token; that includes values that round to 0 as a Float.
         if topP == 0 { (temperature, topP, statesTemperature) = (0, 1, true) }
         topK = max(0, try fields.integer("top_k", in: -1...Int(Int32.max)) ?? 0)
-        penalties.frequency = Float(try fields.number("frequency_penalty", in: -2...2) ?? 0)
+        let frequency = try fields.number("frequency_penalty", in: -2...2)
+        statesFrequencyPenalty = frequency != nil
+        penalties.frequency = Float(frequency ?? 0)
         penalties.presence = Float(try fields.number("presence_penalty", in: -2...2) ?? 0)
         let repetition = try fields.number("repetition_penalty", in: Self.repetition)
         // llama.cpp's name for the same parameter.

@@ -72,6 +72,9 @@ extension CompletionPlan {
         guard asked.conversation != nil, asked.tools == nil, asked.format == .text else { return self }
         var plan = self
         plan.expectedShape = options.shape
+        if let penalty = options.greedyPenalty, asked.temperature == 0, !asked.statesFrequencyPenalty {
+            plan.request.penalties.frequency = penalty
+        }
         if asked.returnsProbabilities { plan.scoredLabels = options.labels }
         if let grammar = options.grammar, !options.retracts, engine?.takesConstraints == true {
             plan.request.constraint = TextConstraint(grammar)

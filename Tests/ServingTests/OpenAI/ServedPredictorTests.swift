@@ -31,6 +31,18 @@ struct ServedPredictorTests {
         #expect(choice.at("input_truncated") == .bool(true))
     }
 
+    @Test(
+        "a greedy request gets the tested frequency penalty, unless it states its own",
+        arguments: [(#""temperature": 0"#, Float(0.5)), (#""temperature": 0, "frequency_penalty": 0"#, 0), (#""temperature": 1"#, 0)])
+    func penalty(members: String, expected: Float) async throws {
+        var options = ServerOptions()
+        options.greedyPenalty = 0.5
+        let engine = ScriptedEngine()
+        let body = #"{"model": "m", "messages": [{"role": "user", "content": "warm"}], \#(members)}"#
+        _ = try await APIAnswer.get("/v1/chat/completions", from: engine, method: .post, body: body, options: options)
+        #expect(engine.last?.penalties.frequency == expected)
+    }
+
     @Test("a language model gives the probabilities of its job's labels too, if they are requested")
     func languageModel() async throws {
         var options = ServerOptions()
