@@ -28,7 +28,7 @@ struct PenaltyChoice {
             episodes = others
         }
         note =
-            "\(cut) of \(counted(plain.count, "held-out response")) reached the token limit; a frequency penalty of \(Self.candidate) gives "
-            + "\(scoring.text(of: after)) against \(scoring.text(of: before)), and is \(after > before ? "used" : "not used")"
+            "\(cut) of \(counted(plain.count, "held-out response")) reached the token limit; a frequency penalty of \(Self.candidate) "
+            + "gives \(scoring.text(of: after)) against \(scoring.text(of: before)), and is \(after > before ? "used" : "not used")"
     }
 }

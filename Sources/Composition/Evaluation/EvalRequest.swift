@@ -265,7 +265,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             var policy = try await MeasuredPolicy(model, options, settings: backend, host: host)
             let adapted = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
             let card = try adapted?.card() ?? entry.card
-            await policy.policy.setGreedyPenalty(card?.frequencyPenalty)
+            // A guided model cannot have the penalty, so its rival gets none either.
+            if guidance == nil { await policy.policy.setGreedyPenalty(card?.frequencyPenalty) }
             if let guidance, place == 0 { policy = try policy.guided(weight: guidance) }
             if let answers { policy.keep(answers) }
             measured.append(policy)

@@ -28,7 +28,7 @@ extension ImprovementResult {
 
     private var penaltyCaveat: String {
         guard let frequencyPenalty else { return "" }
-        return " Responses had a frequency penalty of \(frequencyPenalty) against loops; other programs need it too."
+        return " The improved model had a frequency penalty of \(frequencyPenalty) against loops; other programs need it too."
     }
 
     /// The sentences that name the model which answers, the gain of self-teaching, and the baselines which do as well.

@@ -36,6 +36,7 @@ struct CompletionRequestTests {
         (expected.isStreamed, expected.includesUsage, expected.returnsTokenIDs, expected.user) = (true, true, true, "u")
         (expected.penalties.frequency, expected.penalties.presence, expected.penalties.repetition) = (0.5, -1, 1.25)
         expected.statesTemperature = true
+        expected.statesFrequencyPenalty = true
         #expect(try CompletionRequest(body: Self.completion(members), for: .completions) == expected)
     }
 
@@ -116,6 +117,7 @@ struct CompletionRequestTests {
             "min_p": 0, "ignore_eos": false, "stop_token_ids": [], "stream_options": null, "seed": null, "top_k": -1
             """
         let expected = CompletionRequest(.completions, model: "m", prompts: [.text("hello")])
+        expected.statesFrequencyPenalty = true
         #expect(try CompletionRequest(body: Self.completion(nothing), for: .completions) == expected)
         let chat = """
             "tools": [], "tool_choice": "auto", "response_format": {"type": "text"}, "chat_template_kwargs": {}, "stream_options": {},
