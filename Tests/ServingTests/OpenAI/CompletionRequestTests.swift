@@ -116,7 +116,7 @@ struct CompletionRequestTests {
             "suffix": null, "frequency_penalty": 0, "presence_penalty": 0.0, "logit_bias": {}, "best_of": null, "n": null, "stop": null,
             "min_p": 0, "ignore_eos": false, "stop_token_ids": [], "stream_options": null, "seed": null, "top_k": -1
             """
-        let expected = CompletionRequest(.completions, model: "m", prompts: [.text("hello")])
+        var expected = CompletionRequest(.completions, model: "m", prompts: [.text("hello")])
         expected.statesFrequencyPenalty = true
         #expect(try CompletionRequest(body: Self.completion(nothing), for: .completions) == expected)
         let chat = """
