@@ -33,7 +33,6 @@ struct Answerer {
     init(_ source: AnswerSource, policy: any Policy, solver: ResolvedSolver?, scoresLabels: Bool, host: ProgramHost) async throws {
         let notify = host.environment.notify
         self.policy = policy
-        await policy.setGreedyPenalty(source.card?.frequencyPenalty)
         isFlat = source.isFlat
         shape = source.card?.job.shape
         let space: ResponseSpace, isAtEndpoint = (policy as? NotedPolicy)?.isAtEndpoint == true

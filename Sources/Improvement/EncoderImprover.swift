@@ -67,9 +67,10 @@ struct EncoderImprover {
         let answers = contest.answers(of: winner)
         try await open.noteFewNewRows(answeredBy: answers)
         let start: FinalTest.Start = earlier.map { .interleaved(contest.answers(of: $0)) } ?? .commonestAnswer
-        let test = FinalTest(
+        var test = FinalTest(
             improved: answers, weightsHash: "", start: start, budget: .time(open.watch, deadline: limit),
             predictor: FinalTest.TestedPredictor(winner, earlier: earlier))
+        test.undoSelfTeaching = try contest.beforeSelfTraining(of: winner).map { given in { given } }
         let measured = try await test.run(known: EvaluationCache())
         return try open.conclude(with: try await open.result(of: measured, run: nil, beside: baselines, ending: ending, began: began))
     }

@@ -79,15 +79,15 @@ struct ErrorAnalysis {
         return result
     }
 
-    /// The gain from the stages of self-teaching; nil if none ran, and the rows give no occasion for one.
+    /// The gain from self-teaching; nil if no stage of it ran, and the rows give no occasion for it.
     func selfTeaching(in stages: [ImprovementResult.Stage]) -> ImprovementResult.SelfTeaching? {
-        let own = stages.filter(\.isSelfTeaching)
+        let hasRun = stages.contains(where: \.isSelfTeaching)
         let unanswered = job.job.rows.count { $0.split == .train && $0.response == nil }
-        guard !own.isEmpty || unanswered >= StagePlanner.fewestUnanswered && !stages.contains(where: \.writesNotes) else { return nil }
+        guard hasRun || unanswered >= StagePlanner.fewestUnanswered && !stages.contains(where: \.writesNotes) else { return nil }
         let earlier = measured.givenAlone.map { scoring.answer(in: $0) }
         let score =
             earlier.isEmpty ? nil : scoring.score("given answers alone", of: earlier, improved: Array(answers.prefix(earlier.count)))
-        return ImprovementResult.SelfTeaching(stages: own.count, keptStages: own.count(where: \.isPromoted), givenAlone: score)
+        return ImprovementResult.SelfTeaching(givenAlone: score)
     }
 
     /// The scores of a continued improvement on its old and new rows, and on old and new labels; groups without a row are left out.

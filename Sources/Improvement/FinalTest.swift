@@ -16,8 +16,8 @@ struct FinalTest {
     var validated: [Episode] = []
     /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
     var overtime = 0.0
-    /// Replaces the improved weights by those from before self-teaching; nil if there are none.
-    var undoSelfTeaching: (() async throws -> Void)?
+    /// Returns the model from before self-teaching, whose weights may replace the improved ones; nil if there is none.
+    var undoSelfTeaching: (() async throws -> GreedyAnswers)?
 
     /// The facts about a predictor that a result states.
     struct TestedPredictor {
@@ -112,9 +112,10 @@ struct FinalTest {
         ).joined()
 
         var givenAlone: [Episode] = []
-        if let undoSelfTeaching {
-            try await undoSelfTeaching()
-            givenAlone += try await inBlocks(played.map(\.problem), "testing without self-teaching", share: 0.9, improved.episodes).joined()
+        if let answers = try await undoSelfTeaching?() {
+            let share: Double? = predictor == nil ? 0.9 : nil
+            givenAlone += try await inBlocks(played.map(\.problem), "testing without self-teaching", share: share, answers.episodes)
+                .joined()
         }
 
         var before = blocks.flatMap(\.before)

@@ -18,8 +18,8 @@ final class Improver {
     let open: OpenImprovement
     private let model: StageModel
     private var planner: StagePlanner
-    /// The evaluations of the last stages that sampled at one temperature.
-    private var evaluations = (temperature: String?.none, cache: EvaluationCache())
+    /// The evaluations of the last stages that decoded in one way.
+    private var evaluations = (temperature: String?.none, penalty: Float?.none, cache: EvaluationCache())
     /// The encoder with which rows were chosen; nil after a resumption, when the stage opens it anew.
     private var encoder: LabelEncoder?
     /// The encoders of the predictors; nil after a resumption, when their search fetches them anew.
@@ -96,6 +96,11 @@ final class Improver {
     /// The seconds that this improvement's gates and baselines have taken, without the gates of notes.
     private var evaluationSeconds: Double { record.evaluationSeconds - (record.noteEvaluationSeconds ?? 0) }
 
+    /// Whether a local model writes free text, which a frequency penalty may keep from repeating itself.
+    private var mayLoop: Bool {
+        record.header.kind == .text && record.header.harness == nil && !open.job.job.hasTools && model.trained.policy is EmbeddedPolicy
+    }
+
     /// Runs the remaining stages and the test, and writes the report.
     func finish() async throws -> ImprovementResult {
         try await PredictorContest(open: open).search(with: sources)
@@ -107,6 +112,7 @@ final class Improver {
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
         planner.choosesByValidation = record.choosesByValidation
+        planner.endsLoops = mayLoop
         let ending = try await open.runStages(plan: nextStage, run: run)
         return try open.conclude(with: try await test(beside: baselines, ending: ending))
     }
@@ -140,7 +146,10 @@ final class Improver {
         environment.notify(
             "Stage \(record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
         let temperature = plan.settings["evaluation.temperature"]
-        if temperature != evaluations.temperature { evaluations = (temperature, EvaluationCache()) }
+        let penalty: Float? = plan.settings[PenaltyChoice.settingKey].flatMap { Float($0) }
+        if temperature != evaluations.temperature || penalty != evaluations.penalty {
+            evaluations = (temperature, penalty, EvaluationCache())
+        }
         let resumed = try pending.progress.map { TimeBudget.Checkpoint(progress: $0, snapshot: try folder.snapshot(step: $0.step)) }
         let (runID, summary, counts) = try await open.run(
             try request(for: plan), on: model.trained, encoder: encoder, evaluations: evaluations.cache
@@ -179,23 +188,6 @@ final class Improver {
         return labels == record.header.labels ? nil : GreedyAnswers(family: family, policy: model.trained.policy)
     }
 
-    /// Tries a frequency penalty on as many held-out rows as fit into these seconds; nil unless a local model writes free text.
-    private func choosePenalty(for answers: GreedyAnswers, known: (Problem) -> Episode?, seconds: Double) async throws -> PenaltyChoice? {
-        guard record.header.kind == .text, record.header.harness == nil, !open.job.job.hasTools, answers.policy is EmbeddedPolicy else {
-            return nil
-        }
-        // Each row is answered twice, and the loops take about as long again.
-        let affordable = min(128, max(16, seconds / (3 * planner.costs.answer)))
-        let problems = try answers.problems(.heldOut, atMost: Int(affordable))
-        let plain = problems.compactMap(known) + (try await answers.episodes(on: problems.filter { known($0) == nil }))
-        let choice = try await PenaltyChoice(plain: plain, scoring: JobScoring(record.header)) {
-            await answers.policy.setGreedyPenalty(PenaltyChoice.candidate)
-            return try await answers.episodes(on: problems)
-        }
-        if let note = choice.note { open.note(note) }
-        return choice
-    }
-
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
         let began = open.watch.seconds
         let runID = (stages.last(where: \.summary.isPromoted) ?? stages[0]).summary.runID
@@ -216,9 +208,15 @@ final class Improver {
         let choice = try await contest.choose(
             against: improved, known: { cache.greedy(of: hash, on: $0) }, base: { cache.greedy(of: baseHash, on: $0) },
             seconds: 0.4 * (deadline - began))
-        let decoding =
-            hash == baseHash
-            ? nil : try await choosePenalty(for: improved, known: { cache.greedy(of: hash, on: $0) }, seconds: 0.25 * (deadline - began))
+        var decoding: PenaltyChoice?
+        if mayLoop && hash != baseHash {
+            // Each row is answered twice, and the loops take about as long again.
+            let rows = min(128, max(16, 0.25 * (deadline - began) / (3 * planner.costs.answer)))
+            decoding = try await PenaltyChoice(for: improved, rows: Int(rows), scoring: JobScoring(record.header)) { problem, penalty in
+                penalty == evaluations.penalty ? cache.greedy(of: hash, on: problem) : nil
+            }
+        }
+        if let note = decoding?.note { open.note(note) }
         // A base model gets the same help against loops, and an earlier result answers as it did.
         let startPenalty: Float? = open.start == nil ? decoding?.penalty : try open.start?.card()?.frequencyPenalty
         let penalty = hash == baseHash ? startPenalty : decoding?.penalty
@@ -242,12 +240,16 @@ final class Improver {
             predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) },
             validated: decoding?.episodes ?? choice.heldOut,
             overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
-        if choice.winner == nil, let given = stages.map(\.summary).lastBeforeSelfTeaching {
+        if let predictor = choice.winner {
+            test.undoSelfTeaching = try contest.beforeSelfTraining(of: predictor).map { given in { given } }
+        } else if let given = stages.map(\.summary).lastBeforeSelfTeaching {
             let snapshot = try open.store.incumbent(of: given.runID)
-            test.undoSelfTeaching = { try await policy.restore(snapshot) }
+            test.undoSelfTeaching = {
+                try await policy.restore(snapshot)
+                return improved
+            }
         }
-        // The gates' answers had no penalty.
-        let measured = try await test.run(known: penalty == nil ? cache : EvaluationCache())
+        let measured = try await test.run(known: penalty == evaluations.penalty ? cache : EvaluationCache())
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         result.frequencyPenalty = penalty.map { Double($0) }
         let computed = PrecisionInForce(of: model.trained.policy)

@@ -2,6 +2,7 @@ import Autodidact
 import Composition
 import Foundation
 import Observability
+import Predictors
 import Remote
 import Reports
 import RunStore
@@ -278,6 +279,7 @@ final class OpenImprovement {
         record.result = result
         try figures()?.add(result, time: environment.world.clock.secondsSince1970())
         try save()
+        if Predictor.exists(in: folder.givenPredictorFolder) { try Predictor.remove(from: folder.givenPredictorFolder) }
         return try withExtendedLifetime(lock) { try folder.publish(result) }
     }
 }

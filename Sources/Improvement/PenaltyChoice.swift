@@ -1,4 +1,5 @@
 import Autodidact
+import Backends
 import Texts
 
 /// The choice, on held-out rows, of a frequency penalty for greedy free text.
@@ -7,6 +8,8 @@ import Texts
 struct PenaltyChoice {
     /// The one value that is tried; Scripts/improving/README.md compares it with other remedies.
     static let candidate: Float = 0.5
+    /// The setting by which the gates decode with it.
+    static let settingKey = "evaluation.frequencyPenalty"
 
     /// Nil if plain decoding is as good.
     private(set) var penalty: Float?
@@ -30,5 +33,20 @@ struct PenaltyChoice {
         note =
             "\(cut) of \(counted(plain.count, "held-out response")) reached the token limit; a frequency penalty of \(Self.candidate) "
             + "gives \(scoring.text(of: after)) against \(scoring.text(of: before)), and is \(after > before ? "used" : "not used")"
+    }
+}
+
+extension PenaltyChoice {
+    /// Compares a model's answers to so many held-out rows, and leaves its penalty undefined.
+    ///
+    /// - Parameter known: The answer to a problem under a penalty, or under none, if a gate has asked for it.
+    init(for answers: GreedyAnswers, rows: Int, scoring: JobScoring, known: (Problem, Float?) -> Episode?) async throws {
+        let problems = try answers.problems(.heldOut, atMost: rows)
+        func episodes(penalty: Float?) async throws -> [Episode] {
+            await answers.policy.setGreedyPenalty(penalty)
+            return problems.compactMap { known($0, penalty) }
+                + (try await answers.episodes(on: problems.filter { known($0, penalty) == nil }))
+        }
+        try await self.init(plain: try await episodes(penalty: nil), scoring: scoring) { try await episodes(penalty: Self.candidate) }
     }
 }

@@ -63,6 +63,13 @@ struct PredictorContest {
     /// The predictor of the continued result; nil if there is none.
     func earlier() throws -> Predictor? { try open.earlierWinner?.predictor(cores: environment.cores) }
 
+    /// The answers of the predictor that a self-trained one has replaced; nil for other predictors, and for the continued result's.
+    func beforeSelfTraining(of predictor: Predictor) throws -> GreedyAnswers? {
+        let given = open.folder.givenPredictorFolder
+        guard predictor.isSelfTrained, Predictor.exists(in: given), try predictor.identity != earlier()?.identity else { return nil }
+        return answers(of: try Predictor(folder: given, cores: environment.cores))
+    }
+
     func answers(of predictor: Predictor) -> GreedyAnswers {
         GreedyAnswers(family: open.task.family, policy: PredictorPolicy(predictor, header: open.record.header), isUnconstrained: true)
     }
@@ -90,13 +97,21 @@ struct PredictorContest {
                 job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: left, clock: environment.world.clock
             ) { trial, newBest in
                 let leading: Double = open.record.contest?.savedValue ?? -.infinity
-                if let newBest, trial.value > saved {
-                    try newBest.save(to: folder)
+                let kept: Predictor? = trial.value > saved ? newBest : nil
+                if let kept {
+                    if kept.isSelfTrained, let replaced = try best(), !replaced.isSelfTrained {
+                        try replaced.save(to: open.folder.givenPredictorFolder)
+                    }
+                    try kept.save(to: folder)
                     open.record.contest?.savedValue = trial.value
                 }
-                try add(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
-                if newBest != nil, trial.value > saved, trial.value < leading {
-                    environment.notify("It is preferred: the scores differ only within the noise, and its probabilities fit better.")
+                var shown = self.trial(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
+                shown.round = trial.round
+                if let round = trial.round, round > 0 { shown.isKept = kept != nil }
+                try add(shown)
+                if let kept, trial.value < leading {
+                    let reason = kept.isSelfTrained ? "it has learned from more rows" : "its probabilities fit better"
+                    environment.notify("It is preferred: the scores differ only within the noise, and \(reason).")
                 }
             }
             for note in try search.run(encoders: encoders) { open.note(note) }
@@ -106,17 +121,22 @@ struct PredictorContest {
         try Task.checkCancellation()
         var testSeconds = try await enterEarlier()
         if request.means != .encoder, let predictor = try best() {
-            let answers = answers(of: predictor)
-            let sample = try answers.problems(.heldOut, atMost: 32)
-            let began = open.watch.seconds
-            _ = try await answers.episodes(on: sample)
-            let rows = job.answered(.sealed).count + job.answered(.heldOut).count
-            testSeconds += (open.watch.seconds - began) * Double(rows) / Double(sample.count)
+            let tested = job.answered(.sealed).count
+            testSeconds += try await seconds(of: answers(of: predictor), forRows: tested + job.answered(.heldOut).count)
+            if let given = try beforeSelfTraining(of: predictor) { testSeconds += try await seconds(of: given, forRows: tested) }
         }
-        let seconds = open.watch.seconds - state.began + testSeconds
+        let taken = open.watch.seconds - state.began + testSeconds
         open.record.contest?.testSeconds = testSeconds
-        open.record.contest?.seconds = seconds
+        open.record.contest?.seconds = taken
         try open.save()
+    }
+
+    /// Estimates the time for so many answers from a few.
+    private func seconds(of answers: GreedyAnswers, forRows rows: Int) async throws -> Double {
+        let sample = try answers.problems(.heldOut, atMost: 32)
+        let began = open.watch.seconds
+        _ = try await answers.episodes(on: sample)
+        return (open.watch.seconds - began) * Double(rows) / Double(sample.count)
     }
 
     /// Compares the language model with the best predictor on the same held-out rows, and removes the predictor if it loses.
@@ -155,7 +175,7 @@ struct PredictorContest {
         let name = "language model"
         let training = open.record.stages.reduce(0.0) { $0 + $1.summary.seconds }
         open.record.contest?.trials.removeAll { $0.name == name }
-        try add(name, value: scoring.value(of: own), n: own.count, seconds: training, steps: nil)
+        try add(trial(name, value: scoring.value(of: own), n: own.count, seconds: training, steps: nil))
         let figures = "the \(predictor.name) has \(scoring.text(of: scoring.value(of: rival))) on the same rows"
         let shared = rival.filter { base($0.problem) != nil }
         let isBehindBase = !shared.isEmpty && scoring.value(of: shared) < scoring.value(of: shared.compactMap { base($0.problem) })
@@ -187,16 +207,21 @@ struct PredictorContest {
             try predictor.save(to: folder)
             open.record.contest?.savedValue = value
         }
-        try add("earlier result", value: value, n: episodes.count, seconds: seconds, steps: nil)
+        try add(trial("earlier result", value: value, n: episodes.count, seconds: seconds, steps: nil))
         return seconds * Double(open.job.job.answered(.sealed).count) / Double(episodes.count)
     }
 
-    /// Records and reports a trial.
-    private func add(_ name: String, value: Double, n: Int, seconds: Double, steps: Int?) throws {
+    private func trial(_ name: String, value: Double, n: Int, seconds: Double, steps: Int?) -> ImprovementResult.Trial {
         let text = JobScoring(open.record.header).text(of: value)
-        open.record.contest?.trials.append(
-            ImprovementResult.Trial(name: name, value: value, text: text, n: n, seconds: seconds, steps: steps))
+        return ImprovementResult.Trial(name: name, value: value, text: text, n: n, seconds: seconds, steps: steps)
+    }
+
+    /// Records and reports a trial.
+    private func add(_ trial: ImprovementResult.Trial) throws {
+        open.record.contest?.trials.append(trial)
         try open.save()
-        environment.notify("Tried \(name): \(text) on \(counted(n, "held-out row")), \(Figures.seconds(seconds))")
+        let start = trial.round == nil ? "Tried" : "Self-teaching,"
+        let result = "\(trial.text) on \(counted(trial.n, "held-out row")), \(Figures.seconds(trial.seconds))"
+        environment.notify("\(start) \(trial.title): \(result)")
     }
 }

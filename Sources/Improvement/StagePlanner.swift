@@ -81,6 +81,8 @@ struct StagePlanner: Sendable {
     var continues = false
     /// Whether the gate keeps whatever is ahead in greedy answers, and leaves the proof to the final test.
     var choosesByValidation = false
+    /// Whether the gates decode with a frequency penalty; loops would otherwise hide the gain of a stage on free text.
+    var endsLoops = false
     /// The stages of notes that came before.
     var earlier: [ImprovementResult.Stage] = []
     /// The sentence encoder whose classifier labels the rows without an answer; nil if the user asked for none.
@@ -151,6 +153,7 @@ struct StagePlanner: Sendable {
             stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
         if choosesByValidation {
             plan.settings.merge(Self.choice) { $1 }
+            if endsLoops { plan.settings[PenaltyChoice.settingKey] = "\(PenaltyChoice.candidate)" }
             // Exact matches must not overrule the primary measure.
             plan.settings["gate.greedyLevel"] = "0"
             // A tie speaks for the user's answers, but self-teaching has to gain, or it would never end.
@@ -382,11 +385,6 @@ extension StagePlanner {
             rehearsed: train.count { $0.response != nil && $0.isOld == true },
             alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) })
     }
-}
-
-extension ImprovementResult.Stage {
-    /// Whether it trained on responses or problems that nobody gave.
-    var isSelfTeaching: Bool { !writesNotes && ![SFT.card.slug, DPO.card.slug].contains(recipe) }
 }
 
 extension [ImprovementResult.Stage] {

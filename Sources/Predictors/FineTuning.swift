@@ -68,7 +68,8 @@ struct FineTuning {
     /// The pace of the warm-up decides that number. If the machine slows down later, training ends when no time is left.
     /// - Parameter goesOn: Gets the steps so far after each pass but the last, at most once in 100 steps; false ends the training.
     func run(
-        on examples: [Example], key: SeedTree, secondsLeft: () -> Double, goesOn: (Int) throws -> Bool = { _ in true }
+        on examples: [Example], noise: InputNoise? = nil, key: SeedTree, secondsLeft: () -> Double,
+        goesOn: (Int) throws -> Bool = { _ in true }
     ) throws -> Int {
         let interval = max(100, examples.count / settings.batch)
         let work = LongWork("fine-tuning the encoder", of: 100, isCountedBelow: false)
@@ -81,9 +82,10 @@ struct FineTuning {
         while step < steps && secondsLeft() > 0 {
             try Task.checkCancellation()
             if waiting.count < settings.batch { waiting += examples }
-            let batch = (0..<min(settings.batch, waiting.count)).map { _ in
+            let batch = (0..<min(settings.batch, waiting.count)).map { place in
                 waiting.swapAt(generator.index(below: waiting.count), waiting.count - 1)
-                return waiting.removeLast()
+                let example = waiting.removeLast()
+                return noise?.varied(example, key: key("noise", step, place)) ?? example
             }
             step += 1
             let share = step <= Self.warmUp ? Float(step) / Float(Self.warmUp) : Float(steps - step + 1) / Float(steps - Self.warmUp)

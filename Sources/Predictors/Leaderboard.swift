@@ -8,16 +8,18 @@ struct Leaderboard {
     struct Entry {
         /// Such as `frozen encoder`.
         let kind: String
+        /// The name of the pretrained encoder; nil for a linear model on words.
+        let base: String?
         let card: Predictor.Card.Entry
         let member: Member
         let logits: [[Float]]
         /// The seconds that it takes to answer a row.
         let pace: Double
 
-        /// - Parameter base: The name of the pretrained encoder.
         init(_ member: Member, kind: String, base: String? = nil, logits: [[Float]], pace: Double = 0) {
             card = Predictor.Card.Entry(name: base.map { "\(kind) \($0)" } ?? kind, folder: member.folderName, input: member.input)
             self.kind = kind
+            self.base = base
             self.member = member
             self.logits = logits
             self.pace = pace
@@ -44,7 +46,9 @@ struct Leaderboard {
 
     let examples: [Example]
     private(set) var best: Candidate?
-    private var entries: [Entry] = []
+    private(set) var entries: [Entry] = []
+    /// The candidate with the highest value among those that were best during self-training.
+    private var peak: Candidate?
     private let rows: [Job.Row]
     private let measure: JobMeasure?
     private let codec: AnswerCodec
@@ -86,6 +90,20 @@ struct Leaderboard {
         return true
     }
 
+    /// Makes a self-trained candidate the best unless it is behind an earlier best, and returns whether it is.
+    ///
+    /// The few held-out rows of such a file cannot show a gain of some points, so a lag counts from one standard error, or from two if
+    /// the loss has fallen.
+    mutating func offer(successor candidate: Candidate) -> Bool {
+        if let best, best.value >= peak?.value ?? -.infinity { peak = best }
+        if let peak {
+            let tolerated: Double = (candidate.loss < peak.loss ? 2 : 1) * standardError(of: candidate, against: peak)
+            if peak.value - candidate.value > tolerated + 1e-9 { return false }
+        }
+        best = candidate
+        return true
+    }
+
     /// Whether the first is ahead in the measure; if the difference is within one standard error, the less noisy loss decides.
     func prefers(_ first: Candidate, to second: Candidate) -> Bool {
         let lead = first.value - second.value
@@ -103,7 +121,9 @@ struct Leaderboard {
     private func blend(of members: [Entry]) throws -> Blend { try Blend(members.map(\.logits), on: examples, space: space) }
 
     /// The blend of these models as a candidate, which is not added.
-    func candidate(of members: [Entry]) throws -> Candidate {
+    ///
+    /// - Parameter round: The round of self-training that made them, if any.
+    func candidate(of members: [Entry], round: Int? = nil) throws -> Candidate {
         let blend = try blend(of: members)
         var space = space
         var statistics = statistics(of: blend.logits, in: space)
@@ -114,11 +134,11 @@ struct Leaderboard {
         }
         var cards = members.map(\.card)
         for index in cards.indices { cards[index].weight = blend.weights[index] }
-        let name = members.count == 1 ? members[0].kind : "blend of \(members.count) models"
+        let name = (round == nil ? "" : "self-trained ") + (members.count == 1 ? members[0].kind : "blend of \(members.count) models")
+        let card = Predictor.Card(name: name, codec: codec, output: space, members: cards, round: round)
         let losses: [Double] = zip(blend.logits, examples).map { space.loss(of: $0, for: $1).value }
         return Candidate(
-            predictor: Predictor(
-                Predictor.Card(name: name, codec: codec, output: space, members: cards), members: members.map(\.member), cores: cores),
+            predictor: Predictor(card, members: members.map(\.member), cores: cores),
             value: value(of: statistics), losses: losses, pace: members.reduce(0) { $0 + $1.pace }, statistics: statistics)
     }
 

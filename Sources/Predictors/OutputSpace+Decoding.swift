@@ -41,11 +41,13 @@ extension OutputSpace {
         var predecessors: [[Int]] = []
         for start in stride(from: 0, to: logits.count, by: width) {
             let best = Self.argmax(scores)
-            let previous = (0..<width).map { tag in
+            func score(of tag: Int, after previous: Int) -> Float { scores[previous] + (transitions?.scores[tag * width + previous] ?? 0) }
+            let previous: [Int] = (0..<width).map { tag in
                 let isInside = tag > 0 && tag % 2 == 0
-                return isInside ? (scores[tag] > scores[tag - 1] ? tag : tag - 1) : best
+                let allowed: Range<Int> = isInside ? (tag - 1)..<(tag + 1) : transitions == nil ? best..<(best + 1) : 0..<width
+                return allowed.max { score(of: tag, after: $0) < score(of: tag, after: $1) } ?? best
             }
-            scores = (0..<width).map { scores[previous[$0]] + logits[start + $0] }
+            scores = (0..<width).map { score(of: $0, after: previous[$0]) + logits[start + $0] }
             predecessors.append(previous)
         }
         var tags = [Self.argmax(scores)]

@@ -20,12 +20,15 @@ struct OutputSpace: Sendable, Hashable, Codable {
     private(set) var longestAnswer = 30
     /// Nil if runs of letters and digits stay whole.
     let wordDivision: Word.Division?
+    /// Nil if all well-formed sequences of tags are alike.
+    let transitions: TagTransitions?
 
     /// The space of a job with so many labels or types.
     init(_ kind: Target.Kind, names: [String], training examples: [Example]) {
         self.kind = kind
         wordDivision = examples.first?.division
         width = Self.outputNames(kind, names: names).count
+        transitions = kind == .entities ? TagTransitions(of: examples, width: width) : nil
         allowsEmpty = examples.contains { $0.target == .labels([]) || $0.target == .spans([]) }
         var scores: [Double] = []
         for example in examples {

@@ -40,14 +40,17 @@ package struct Predictor: Sendable {
         let codec: AnswerCodec
         let output: OutputSpace
         let members: [Entry]
+        /// The round of self-training that made it; nil if it has learned only given answers.
+        let round: Int?
 
-        init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry]) {
-            // A program that reads only format 1 would ignore the division, and answer wrongly.
-            format = output.wordDivision == nil ? 1 : 2
+        init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
+            // A program that reads only earlier formats would ignore the division or the transitions, and answer differently.
+            format = output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
             self.codec = codec
             self.output = output
             self.members = members
+            self.round = round
         }
     }
 
@@ -60,10 +63,13 @@ package struct Predictor: Sendable {
     /// The kind of model, such as `fine-tuned encoder`.
     package var name: String { card.name }
     package var codec: AnswerCodec { card.codec }
+    /// Whether it has learned answers that nobody gave.
+    package var isSelfTrained: Bool { card.round != nil }
 
     /// A SHA-256 that differs between predictors whose answers may.
     package var identity: String {
-        let parts = card.members.map { "\($0.folder) \($0.weight)" } + codec.names + ["\(card.output.threshold) \(card.output.mean)"]
+        var parts = card.members.map { "\($0.folder) \($0.weight)" } + codec.names + ["\(card.output.threshold) \(card.output.mean)"]
+        if let transitions = card.output.transitions { parts.append("\(transitions.scores)") }
         return ContentHash.hexadecimal(of: parts.joined(separator: "\n"))
     }
 
@@ -123,8 +129,8 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard format == 1 || format == 2 else {
-                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 and 2; use a newer release")
+            guard 1...3 ~= format else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 3; use a newer release")
             }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {
@@ -139,7 +145,8 @@ extension Predictor {
         }
         guard membersFit, !card.members.isEmpty, space.kind == card.codec.kind, space.width > 0, space.longestAnswer > 0,
             space.threshold > 0, space.threshold < 1,
-            space.width == OutputSpace.outputNames(space.kind, names: card.codec.names).count
+            space.width == OutputSpace.outputNames(space.kind, names: card.codec.names).count,
+            space.transitions.map({ $0.scores.count == space.width * space.width }) ?? true
         else { throw Self.damage(of: file) }
         let members = try card.members.map { try Member(folder: folder.appending(path: $0.folder), input: $0.input, space: space) }
         self.init(card, members: members, cores: cores)

@@ -18,6 +18,8 @@ package struct EncoderSource: Sendable, Hashable {
 }
 
 /// The search for a job's best predictor within a time limit: words, then frozen encoders, then fine-tuned ones while they gain.
+///
+/// If the job has rows without an answer, self-training follows.
 package struct PredictorSearch {
     /// A model that was trained, or a blend, with its result on all held-out rows.
     package struct Trial: Sendable, Hashable, Codable {
@@ -28,6 +30,8 @@ package struct PredictorSearch {
         package let seconds: Double
         /// The optimiser steps of a fine-tuned encoder.
         package let steps: Int?
+        /// The round of self-training, 0 for the model before it; nil for other trials.
+        package var round: Int?
     }
 
     /// A frozen encoder with its head, from which fine-tuning can start.
@@ -52,21 +56,30 @@ package struct PredictorSearch {
     }
 
     /// The training rows that have a target, in random order.
-    private let examples: [Example]
+    let examples: [Example]
+    /// The rows without an answer that self-training may use, in random order.
+    let pool: [Example]
+    /// All rows without an answer.
+    let unanswered: Int
     private let testRows: Int
-    private let space: OutputSpace
-    private let key: SeedTree
-    private let cores: Cores
+    let space: OutputSpace
+    let key: SeedTree
+    let cores: Cores
     private let seconds: Double
-    private let elapsed: () -> Double
-    private let found: (Trial, Predictor?) throws -> Void
-    private var board: Leaderboard
-    private var notes: [String] = []
+    let elapsed: () -> Double
+    let found: (Trial, Predictor?) throws -> Void
+    var board: Leaderboard
+    var notes: [String] = []
+    /// The seconds that the model from before self-training takes to answer a row of the final test.
+    var reservedPace = 0.0
 
     /// The share of the time up to which encoders after the first are tried frozen.
     private static let frozenShare = 0.33
+    /// The share of the time up to which a second fine-tuning begins, if self-training follows.
+    private static let givenShare = 0.15
+    static let fineTuned = "fine-tuned encoder"
     /// The cost of training on a row, in answers to it.
-    private static let trainingCost = 3.3
+    static let trainingCost = 3.3
 
     /// Starts the clock of a search.
     ///
@@ -78,13 +91,21 @@ package struct PredictorSearch {
         let began = clock.monotonic()
         let rows = job.answered(.train)
         let key = SeedTree(root: seed)("predictors")
-        let order = rows.indices.map { (key: key("row", $0).key, row: $0) }.sorted { $0.key < $1.key }
+        func shuffled(_ count: Int) -> [Int] {
+            (0..<count).map { (key: key("row", $0).key, row: $0) }.sorted { $0.key < $1.key }.map(\.row)
+        }
         let all: [Example] = Example.fittingWords(of: rows.map { Example($0, codec: codec) }, kind: codec.kind)
-        let located: [Example] = order.map { all[$0.row] }.filter { $0.target != nil }
+        let located: [Example] = shuffled(rows.count).map { all[$0] }.filter { $0.target != nil }
         examples = located.flatMap { $0.parts(for: codec.kind) }
         testRows = job.answered(.sealed).count
         space = OutputSpace(codec.kind, names: codec.names, training: located)
         board = Leaderboard(job: job, codec: codec, space: space, cores: cores)
+        let open = job.rows.filter { $0.split == .train && $0.reference == nil }
+        let drawn: [Example] = shuffled(open.count).prefix(Self.largestPool.rows).map {
+            Example(open[$0], codec: codec, division: located.first?.division)
+        }
+        unanswered = open.count
+        pool = Self.first(of: drawn, positions: Self.largestPool.positions)
         elapsed = { (clock.monotonic() - began) / .seconds(1) }
         self.key = key
         self.cores = cores
@@ -127,22 +148,22 @@ package struct PredictorSearch {
             notes.append("the time is too short for an encoder to read these rows; give it more --time")
         }
         let runs = try fineTune(starts)
-        try lengthenBest(of: runs)
+        if try !selfTrain() { try lengthenBest(of: runs) }
         return notes
     }
 
     /// Whether no model could be shown to be better than the best.
-    private var isSolved: Bool { board.best.map { $0.value > 1 - 1e-9 && $0.loss < 0.02 } ?? false }
+    var isSolved: Bool { board.best.map { $0.value > 1 - 1e-9 && $0.loss < 0.02 } ?? false }
 
     /// The seconds for training a model of this pace, after its validation and any part of the final test beyond a tenth of the time.
-    private func secondsLeft(pace: Double) -> Double {
-        let test = Double(testRows) * (pace + (board.best?.pace ?? 0))
+    func secondsLeft(pace: Double) -> Double {
+        let test = Double(testRows) * (pace + reservedPace + (board.best?.pace ?? 0))
         return seconds - elapsed() - Double(board.examples.count) * pace - max(0, test - 0.1 * seconds)
     }
 
     private mutating func fitWords() throws {
         // With up to 200 outputs this takes about a fifth of the time.
-        let rows = firstExamples(positions: Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))))
+        let rows = Self.first(of: examples, positions: Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))))
         if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
         let model = WordModel(training: rows, in: space)
         try enter(Leaderboard.Entry(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits)), began: 0)
@@ -159,7 +180,7 @@ package struct PredictorSearch {
         let pace = (elapsed() - sampled) / Double(sample.reduce(0) { $0 + $1.count }) * meanTokens
         let stored = features.input == .passage ? try features.checkpoint.storedHead(for: .passage, outputs: space.width) : nil
         // A tagger gains little from a frozen encoder, whose head only has to start the fine-tuning.
-        let rows = stored != nil ? [] : firstExamples(positions: features.input == .words ? 8_000 : 50_000)
+        let rows = stored != nil ? [] : Self.first(of: examples, positions: features.input == .words ? 8_000 : 50_000)
         let fits = elapsed() + Double(rows.count + tokens.count) * pace <= Self.frozenShare * seconds
         guard secondsLeft(pace: pace) > Double(min(rows.count, 64)) * pace, fits || !isOptional else { return nil }
 
@@ -200,6 +221,8 @@ package struct PredictorSearch {
             let affordable = starts.map(affordableRows)
             let enough = affordable.firstIndex { $0 >= (isFirst ? 2 : 1.5) * Double(examples.count) }
             guard let index = enough ?? (isFirst ? starts.firstIndex { $0.pace <= 1.3 * fastest } : nil) else { break }
+            // The time goes to self-training, which takes at most two encoders.
+            if hasPool && !isFirst && (runs.count > 1 || elapsed() > Self.givenShare * seconds) { break }
             let start = starts.remove(at: index)
             var settings = FineTuning.Settings(for: start.features, kind: space.kind, rows: examples.count)
             // With a rate that decays to zero, twice the steps move the weights about as far as that checkpoint's did.
@@ -230,7 +253,7 @@ package struct PredictorSearch {
         let began = elapsed()
         let before = board.best?.loss ?? .infinity
         let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)
-        let kind = "fine-tuned encoder"
+        let kind = Self.fineTuned
         var stopping = EarlyStopping()
         func validate(afterSteps steps: Int) throws -> Bool {
             let member = Member.encoder(tuning.encoder, tuning.head)
@@ -251,7 +274,7 @@ package struct PredictorSearch {
             overfitsAfter: stopping.hasOverfitted ? chosen.steps : nil)
     }
 
-    private mutating func noteDivergence(of name: String) { notes.append("the \(name) diverged, and is left out") }
+    mutating func noteDivergence(of name: String) { notes.append("the \(name) diverged, and is left out") }
 
     /// Validates a model and reports it, unless it has diverged.
     private mutating func enter(_ entry: Leaderboard.Entry, began: Double) throws {
@@ -271,8 +294,8 @@ package struct PredictorSearch {
         try found(blended, board.offer(blend) ? blend.predictor : nil)
     }
 
-    /// The first training rows, up to so many texts or words.
-    private func firstExamples(positions: Int) -> [Example] {
+    /// The first rows, up to so many texts or words.
+    private static func first(of examples: [Example], positions: Int) -> [Example] {
         var count = 0
         return Array(
             examples.prefix { example in

@@ -193,6 +193,18 @@ struct PredictorContestTests {
         #expect(try planner.next(after: [], left: seconds, gateSpent: 0).get().settings["recipe.sequencesPerStep"] == batch)
     }
 
+    @Test("the gates of free text end loops, which would hide a stage's gain", arguments: [false, true])
+    func loops(mayLoop: Bool) throws {
+        var planner = StagePlanner(
+            kind: .text, given: 200, unsolved: 0, unlabelled: 0, heldOut: 100, testRows: 100, isOpenEnded: false,
+            defaults: TrainingDefaults(settings: [:], rate: 1e-3, batch: 8),
+            costs: RowCosts(forward: 0.05, promptTokens: 20, responseTokens: 10, limit: 20, space: .open), limit: 600)
+        planner.choosesByValidation = true
+        planner.endsLoops = mayLoop
+        let settings = try planner.next(after: [], left: 600, gateSpent: 0).get().settings
+        #expect(settings["evaluation.frequencyPenalty"] == (mayLoop ? "0.5" : nil))
+    }
+
     @Test("self-teaching has to gain, is not planned for text and scores, and keeps its proof in stored improvements")
     func plans() throws {
         let json =

@@ -2,6 +2,7 @@ import Autodidact
 import Composition
 import Foundation
 import Reports
+import RunStore
 import Synchronization
 import TaskLibrary
 import TestSupport
@@ -24,7 +25,7 @@ struct SelfTeachingTests {
         let right = Array(repeating: true, count: 40)
         let given = ImprovementResult.Score("given answers alone", right: (0..<40).map { $0 >= rows }, improved: right)
         var result = ImprovementResult(after: .init("model", right: right), before: .init("base", right: right, improved: right))
-        result.selfTeaching = ImprovementResult.SelfTeaching(stages: 2, keptStages: 1, givenAlone: given)
+        result.selfTeaching = ImprovementResult.SelfTeaching(givenAlone: given)
         return result
     }
 
@@ -47,7 +48,10 @@ struct SelfTeachingTests {
         let answers = GreedyAnswers(family: JobTask(job, verifier: TextVerifier()), policy: policy)
         let budget = FinalTest.Budget.time(Stopwatch(clock: TickingClock()), deadline: 1_000)
         var test = FinalTest(improved: answers, weightsHash: "", start: .last(answers) { note("base") }, budget: budget)
-        test.undoSelfTeaching = { note("given") }
+        test.undoSelfTeaching = {
+            note("given")
+            return answers
+        }
         let measured = try await test.run(known: EvaluationCache())
         #expect(measured.givenAlone.count == 40 && measured.givenAlone.map(\.problem.id) == measured.after.map(\.problem.id))
         let order = events.withLock { $0 }
@@ -63,10 +67,61 @@ struct SelfTeachingTests {
             [result.text(), result.html, result.cardSection].allSatisfy { $0.contains(sentence) && $0.contains("given answers alone") })
     }
 
-    @Test("is nothing if a predictor wins, or if no stage of it is kept")
-    func nothing() {
+    @Test("of a predictor is tested against the one before it, also after a stop", arguments: [false, true])
+    func predictor(isStopped: Bool) async throws {
+        let scratch = try Scratch()
+        let store = try scratch.store()
+        let letters = ["a", "e", "i", "m", "q", "u"]
+        func text(_ row: Int) -> String { [row / 2, row / 12, row / 72].map { letters[$0 % 6] }.joined(separator: " ") }
+        // Only the rows without an answer show that k comes with x, and z with y. Wrong labels keep the search going.
+        let given: [String] = (0..<120).map { "\(text($0)) \(["x", "y"][$0 % 2]),\($0 % 2 == 0 || $0 % 13 == 0 ? "ex" : "why")" }
+        let open: [String] = (0..<240).map { "\(text($0)) \(["x k", "y z"][$0 % 2])," }
+        let tested: [String] = (0..<60).map { "\(text($0)) \(["k,ex", "z,why"][$0 % 2])" }
+        var request = ImprovementRequest(file: try scratch.write("rows.csv", ["text,label"] + given + open), seconds: 1e6)
+        request.test = try scratch.write("test.csv", ["text,label"] + tested)
+        request.by = .encoder
+        request.embeddings =
+            URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
+            .appending(path: "ParityTests/Fixtures/encoders/wordpiece").path
+        let world = World(clock: TickingClock(), disk: SystemDisk())
+        let stopping = RunEnvironment(world: world) { note in
+            if isStopped && note.hasPrefix("Self-teaching, round 2") { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } }
+        }
+        let work = Task { [request] in try await request.run(in: store, environment: stopping) }
+        if isStopped { await #expect(throws: CancellationError.self) { try await work.value } }
+        let result =
+            isStopped
+            ? try await ImprovementRequest.resume("last", in: store, environment: RunEnvironment(world: world)) : try await work.value
+        let alone = try #require(result.selfTeaching?.givenAlone, "\(result.text())")
+        #expect(result.winner?.hasPrefix("self-trained") == true && result.html.contains("by round"))
+        #expect(alone.n == 60 && alone.accuracy.value < 0.7 && result.after.accuracy.value > 0.9, "\(result.text())")
+        #expect(!FileManager.default.fileExists(atPath: try ImprovementFolder(named: result.id, in: store).givenPredictorFolder.path))
+    }
+
+    @Test("is plotted by round, for the model that has won")
+    func plot() throws {
+        var result = result(gaining: 10)
+        #expect(!result.html.contains("by round"))
+        result.stages = [try stage("sft"), try stage("online-rft"), try stage("grpo", isKept: false)]
+        #expect(result.html.contains("before self-teaching: 10.0 %; round 1, kept: 50.0 %; round 2, refused: 50.0 %"))
+
+        result.winner = "self-trained blend of 2 models"
+        result.trials = [0.7, 0.6, 0.8].enumerated().map { round, value in
+            var trial = ImprovementResult.Trial(name: "round \(round)", value: value, text: "\(value)", n: 40, seconds: 1, steps: nil)
+            trial.round = round
+            if round > 0 { trial.isKept = round == 2 }
+            return trial
+        }
+        #expect(result.html.contains("before self-teaching: 0.7; round 1, refused: 0.6; round 2, kept: 0.8"))
+        #expect(result.text().contains("round 1 (refused)") && result.text().contains("changed the accuracy by +25.0"))
+    }
+
+    @Test("is nothing if the winner has not taught itself")
+    func nothing() throws {
         var result = result(gaining: 0)
-        result.selfTeaching = ImprovementResult.SelfTeaching(stages: 1, keptStages: 0, givenAlone: nil)
+        result.selfTeaching = ImprovementResult.SelfTeaching(givenAlone: nil)
+        #expect(result.selfTeachingVerdict == "Self-teaching added nothing: no stage of it ran.")
+        result.stages = [try stage("sft"), try stage("online-rft", isKept: false)]
         #expect(result.selfTeachingVerdict == "Self-teaching added nothing: no stage of it was kept.")
         result.winner = "frozen encoder"
         #expect(result.selfTeachingVerdict == "Self-teaching added nothing: the frozen encoder learned only the given answers.")

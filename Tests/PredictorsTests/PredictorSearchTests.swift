@@ -120,13 +120,13 @@ struct PredictorSearchTests {
 
     @Test(
         "a stored predictor marks a part of a word, and spans that it cannot mark are noted",
-        arguments: [("서울", "에서 만나요", 2), ("5", "kg of rice", 2), ("서울", " 여행", 1)])
-    func partsOfWords(entity: String, rest: String, format: Int) async throws {
+        arguments: [("서울", "에서 만나요", 1_100, 2), ("5", "kg of rice", 1_100, 2), ("서울", " 여행", 1_100, 1), ("5", "kg of rice", 60, 3)])
+    func partsOfWords(entity: String, rest: String, count: Int, format: Int) async throws {
         let answer = #"[["\#(entity)", "a"]]"#
-        var rows: [Job.Row] = (0..<60).map { (line: Int) -> Job.Row in
+        var rows: [Job.Row] = (0..<count).map { (line: Int) -> Job.Row in
             Job.Row(line: line, prompt: entity + rest, reference: answer, response: answer, split: line < 10 ? .heldOut : .train)
         }
-        rows.append(Job.Row(line: 60, prompt: "Oslos port", reference: #"[["Oslo", "a"]]"#))
+        rows.append(Job.Row(line: count, prompt: "Oslos port", reference: #"[["Oslo", "a"]]"#))
         let job = Job(header: Job.Header(name: "parts", kind: .entities, columns: JobColumns()), rows: rows)
         let codec = try #require(AnswerCodec(job))
         try await inFolder { folder in
@@ -134,7 +134,7 @@ struct PredictorSearchTests {
                 try best?.save(to: folder)
             }
             let notes = try search.run(encoders: [])
-            #expect(notes == ["the cheap models mark whole words, so they widen 1 training span with an end inside a word (line 60)"])
+            #expect(notes == ["the cheap models mark whole words, so they widen 1 training span with an end inside a word (line \(count))"])
             let answers = try await Predictor(folder: folder, cores: Cores(1)).predictions(for: [entity + rest])
             #expect(answers.map(\.response) == [answer])
             let card = try Data(contentsOf: folder.appending(path: Predictor.Card.fileName))

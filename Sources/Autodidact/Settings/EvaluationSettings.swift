@@ -13,6 +13,8 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
 
     /// Whether the gate stops reading held-out problems once its decision is certain; for runs of one generation.
     public var stopsEarly = false
+    /// The frequency penalty of a local model's greedy responses in a run; samples have none.
+    public var frequencyPenalty: Float = 0
 
     /// Creates settings; the defaults are 1,000 problems with 8 samples at temperature 1, and 500 sealed problems.
     public init(problems: Int = 1000, samplesPerProblem: Int = 8, temperature: Float = 1, sealedProblems: Int = 500) {
@@ -31,6 +33,7 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
             temperature: try container.decode(Float.self, forKey: .temperature),
             sealedProblems: try container.decode(Int.self, forKey: .sealedProblems))
         stopsEarly = try container.decodeIfPresent(Bool.self, forKey: .stopsEarly) ?? stopsEarly
+        frequencyPenalty = try container.decodeIfPresent(Float.self, forKey: .frequencyPenalty) ?? frequencyPenalty
     }
 
     /// Refuses values outside their range; `prefix` names the group in messages.
@@ -40,6 +43,9 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
         try CountLimits.check(samplesPerProblem, key: prefix + "samplesPerProblem", from: 1, upTo: CountLimits.samples)
         guard temperature > 0 && temperature <= 10 || temperature == 0 && samplesPerProblem == 1 else {
             throw .outOfRange(key: prefix + "temperature", value: "\(temperature)", allowed: "above 0, at most 10; or 0 with one sample")
+        }
+        guard 0...2 ~= frequencyPenalty else {
+            throw .outOfRange(key: prefix + "frequencyPenalty", value: "\(frequencyPenalty)", allowed: "0 to 2")
         }
     }
 
@@ -51,6 +57,7 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
             "temperature": "temperature of evaluation; greedy responses are decoded separately, or at 0 are the only sample",
             "sealedProblems": "sealed problems, read once at the end; 0 = none, and the result is that of the held-out problems",
             "stopsEarly": "stop reading held-out problems once the gate's decision is certain (needs generations=1)",
+            "frequencyPenalty": "lower a token's logit by this each time a local model's greedy response has it, which ends loops",
         ]
     }
 }

@@ -263,10 +263,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             options.adapter = place == 0 ? adapter : nil
             options.jobInstruction = rows.instruction(of: place)
             var policy = try await MeasuredPolicy(model, options, settings: backend, host: host)
-            let adapted = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
-            let card = try adapted?.card() ?? entry.card
             // A guided model cannot have the penalty, so its rival gets none either.
-            if guidance == nil { await policy.policy.setGreedyPenalty(card?.frequencyPenalty) }
+            if guidance != nil { await policy.policy.setGreedyPenalty(nil) }
             if let guidance, place == 0 { policy = try policy.guided(weight: guidance) }
             if let answers { policy.keep(answers) }
             measured.append(policy)

@@ -71,7 +71,7 @@ package struct JobCard: Sendable, VersionedFile {
         // If a predictor won, the test and its calibration are those of the predictor.
         isTested = record?.result?.weightsHash == run.weightsHash && record?.result?.winner == nil
         calibration = isTested ? record?.calibration : nil
-        frequencyPenalty = isTested ? record?.result?.frequencyPenalty.map { Float($0) } : nil
+        frequencyPenalty = isTested ? record?.result?.frequencyPenalty.map { Float($0) } : try manifest.recordedFrequencyPenalty()
         let isStage = record?.result?.stages.contains { $0.runID == run.id } == true
         improvement = isStage && record?.result?.weightsHash == run.weightsHash ? record?.result?.id : nil
     }
@@ -135,6 +135,16 @@ extension RunManifest {
         struct Recorded: Decodable { let maximumTokens: Int? }
         let limit = try JSONDecoder().decode(Recorded.self, from: Data(settings.utf8)).maximumTokens ?? 0
         return limit > 0 ? limit : nil
+    }
+
+    /// The run's `evaluation.frequencyPenalty`; nil if it had none.
+    fileprivate func recordedFrequencyPenalty() throws -> Float? {
+        struct Recorded: Decodable {
+            struct Evaluation: Decodable { let frequencyPenalty: Float? }
+            let evaluation: Evaluation?
+        }
+        let penalty = try JSONDecoder().decode(Recorded.self, from: Data(settings.utf8)).evaluation?.frequencyPenalty ?? 0
+        return penalty > 0 ? penalty : nil
     }
 }
 

@@ -77,7 +77,7 @@ package struct MeasuredPolicy: Sendable {
                 if hash == nil { hash = try await own.policy.snapshot().weightsHash }
                 opened = own.policy
             } else {
-                let embedded = try model.localPolicy(options, environment: environment)
+                let embedded = try await model.testedPolicy(options, environment: environment)
                 if hash == nil { hash = await embedded.weightsHash }
                 opened = embedded
             }

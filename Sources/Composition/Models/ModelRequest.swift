@@ -57,7 +57,7 @@ public struct ModelRequest: Sendable, Hashable, Codable {
         var options = options
         options.weights = weights
         if weights == .changing { options.precision = precision ?? .exact }
-        return try model.localPolicy(options, environment: environment)
+        return try await model.testedPolicy(options, environment: environment)
     }
 
     private var options: ResolvedModel.Options {

@@ -70,9 +70,21 @@ package struct ResolvedModel: Sendable {
     private func prompting(_ options: Options) throws -> (format: String, instruction: String?) {
         guard options.conversation == ConversationFormat.automatic else { return (options.conversation, nil) }
         if let run { return (try options.keepsRunFormat ? RecordedAsking(of: run.manifest).format : options.conversation, nil) }
-        let export = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) } ?? result
-        guard let card = try export?.card(), let format = card.conversation else { return (options.conversation, nil) }
+        guard let card = try card(under: options), let format = card.conversation else { return (options.conversation, nil) }
         return (format, card.instruction)
+    }
+
+    /// The card of the exported adapter that the options name, or else of the result.
+    private func card(under options: Options) throws -> JobCard? {
+        let adapted = try options.adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
+        return try (adapted ?? result)?.card()
+    }
+
+    /// A local model that writes greedy responses as it did in its test.
+    func testedPolicy(_ options: Options, environment: RunEnvironment) async throws -> EmbeddedPolicy {
+        let policy = try localPolicy(options, environment: environment)
+        await policy.setGreedyPenalty(try card(under: options)?.frequencyPenalty)
+        return policy
     }
 
     /// Reads the weights of a local model; those of a run are prompted as in the run, and its notes are left out.

@@ -139,3 +139,13 @@ package struct TrainedPolicy: Sendable {
         return opened
     }
 }
+
+extension TrainedPolicy {
+    /// Gives greedy responses the frequency penalty of a run, in place of an earlier run's.
+    func decode(as evaluation: EvaluationSettings) async throws(BadInput) {
+        guard evaluation.frequencyPenalty == 0 || policy is EmbeddedPolicy else {
+            throw BadInput("--set evaluation.frequencyPenalty is for runs that train a local language model; leave it out")
+        }
+        await policy.setGreedyPenalty(evaluation.frequencyPenalty)
+    }
+}

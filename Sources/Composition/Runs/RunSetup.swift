@@ -66,6 +66,7 @@ package struct RunSetup: Sendable {
         trained = try await TrainedPolicy.of(
             asked, opened: opened, named: model, notebook: try request.notes.map(Notebook.init(file:)),
             environment: peers.environment(for: model, in: environment), host: programs)
+        try await trained.decode(as: asked.settings.evaluation)
         asked = try request.fitting(asked, to: trained.policy, programs: programs)
         asking = try await RunAsking(for: asked.recipe, environment: environment)
         if let path = request.notes, let noted = trained.policy as? NotedPolicy {
@@ -188,6 +189,7 @@ package struct RunSetup: Sendable {
                 "run \(manifest.runID) prompted model '\(trained.model.name)' with a chat template that has changed; put the old template "
                     + "back and resume, or start a new run")
         }
+        try await trained.decode(as: composed.settings.evaluation)
         asking = try await RunAsking(for: resumed.recipe, environment: environment)
         teacher = try await named?.policy(for: resumed, host: programs)
         try peers.check(beside: trained.model, in: resumed, environment: environment)

@@ -100,7 +100,7 @@ extension ImprovementResult {
         }
         blocks.append(([basis] + verdicts).joined(separator: "\n"))
         if let trials {
-            let rows: [[String]] = trials.map { [$0.name, Figures.seconds($0.seconds), $0.text, "\($0.n)"] }
+            let rows: [[String]] = trials.map { [$0.title, Figures.seconds($0.seconds), $0.text, "\($0.n)"] }
             blocks.append(table(columns: columns(["trial", "time", "held-out result", "rows"], figures: 1..<4), rows: rows, color: color))
         }
         if !stages.isEmpty {
@@ -131,6 +131,7 @@ extension ImprovementResult {
                 tag("main") {
                     summarySection
                     measureSection
+                    roundSection
                     trialSection
                     if !stages.isEmpty { stageSection }
                     notesSection
@@ -186,12 +187,20 @@ extension ImprovementResult {
         return rows.map { row in row.map { Markup(text: $0) } }
     }
 
+    @MarkupBuilder private var roundSection: Markup {
+        if let roundsPlot {
+            HTMLReport.section("Self-teaching", note: "These rows chose the rounds, so only the test rows above show the gain.") {
+                tag("figure") { roundsPlot.picture }
+            }
+        }
+    }
+
     @MarkupBuilder private var trialSection: Markup {
         if let trials {
             HTMLReport.section("Trials", note: "The models that competed on the held-out rows. \(timeSpent).") {
                 HTMLReport.table(
                     [.text("model"), .figures("time"), .figures("result"), .figures("n")],
-                    rows: trials.map { ["\($0.name)", "\(Figures.seconds($0.seconds))", "\($0.text)", "\($0.n)"] })
+                    rows: trials.map { ["\($0.title)", "\(Figures.seconds($0.seconds))", "\($0.text)", "\($0.n)"] })
             }
         }
     }

@@ -1,31 +1,50 @@
+import Autodidact
+import Systems
+
 extension ImprovementResult {
-    /// What the model gained from its own answers.
+    /// The gain from self-teaching.
     public struct SelfTeaching: Sendable, Hashable, Codable {
-        /// The stages of self-teaching that ran.
-        public let stages: Int
-        /// How many of them were kept.
-        public let keptStages: Int
-        /// The model before those stages, on the same test rows as `after`; nil if none was kept, if a predictor won, or if no stage
+        /// The winner as it was before self-teaching, on the same test rows as `after`; nil if it has not taught itself, or if no stage
         /// had learned the given answers alone.
         public let givenAlone: Score?
 
-        package init(stages: Int, keptStages: Int, givenAlone: Score?) {
-            self.stages = stages
-            self.keptStages = keptStages
-            self.givenAlone = givenAlone
-        }
+        package init(givenAlone: Score?) { self.givenAlone = givenAlone }
     }
 
     /// The gain of self-teaching in a sentence; nil if the rows gave no occasion for it.
     package var selfTeachingVerdict: String? {
         guard let selfTeaching else { return nil }
-        if let winner { return "Self-teaching added nothing: the \(winner) learned only the given answers." }
-        if selfTeaching.stages == 0 { return "Self-teaching added nothing: no stage of it ran." }
-        if selfTeaching.keptStages == 0 { return "Self-teaching added nothing: no stage of it was kept." }
-        guard let given = selfTeaching.givenAlone, case let measured = primary(given), let gain = measured.differenceText else {
-            return "The gain of self-teaching is not measured separately, since no kept stage learned given answers alone."
+        if let given = selfTeaching.givenAlone, case let measured = primary(given), let gain = measured.differenceText {
+            let doubt = (measured.pValue ?? 1) < Self.level ? "" : ", which is within the noise"
+            return "Self-teaching changed the \(measured.name) by \(gain) on \(given.n) test rows\(doubt)."
         }
-        let doubt = (measured.pValue ?? 1) < Self.level ? "" : ", which is within the noise"
-        return "Self-teaching changed the \(measured.name) by \(gain) on \(given.n) test rows\(doubt)."
+        if let winner {
+            let reason = keepsEarlier == true ? "is that of the earlier result" : "learned only the given answers"
+            return "Self-teaching added nothing: the \(winner) \(reason)."
+        }
+        let own = stages.filter(\.isSelfTeaching)
+        if own.isEmpty { return "Self-teaching added nothing: no stage of it ran." }
+        if !own.contains(where: \.isPromoted) { return "Self-teaching added nothing: no stage of it was kept." }
+        return "The gain of self-teaching is not measured separately, since no kept stage learned given answers alone."
     }
+
+    /// The held-out results of the winner's rounds of self-teaching; nil if it had none.
+    var roundsPlot: RoundsPlot? {
+        if winner != nil {
+            let tried: [Trial] = (trials ?? []).filter { $0.round != nil }
+            guard tried.count > 1 else { return nil }
+            let rounds = tried.map { RoundsPlot.Round(value: $0.value, text: $0.text, isKept: $0.isKept ?? true) }
+            return RoundsPlot(rounds: rounds, measure: primary(after).name, n: tried[0].n)
+        }
+        let own = stages.filter(\.isSelfTeaching)
+        guard let first = own.first else { return nil }
+        let points: [(value: Double, isKept: Bool)] = [(first.before, true)] + own.map { ($0.after, $0.isPromoted) }
+        let rounds = points.map { RoundsPlot.Round(value: $0.value, text: Figures.percent($0.value), isKept: $0.isKept) }
+        return RoundsPlot(rounds: rounds, measure: "accuracy", n: own.map(\.n).min() ?? 0)
+    }
+}
+
+extension ImprovementResult.Stage {
+    /// Whether it trained on responses or problems that nobody gave.
+    package var isSelfTeaching: Bool { !writesNotes && ![SFT.card.slug, DPO.card.slug].contains(recipe) }
 }

@@ -90,6 +90,13 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         public let seconds: Double
         /// The optimiser steps of a fine-tuned encoder; nil for other models.
         public let steps: Int?
+        /// The round of self-teaching, 0 for the model that it began with; nil for other trials.
+        public package(set) var round: Int?
+        /// Whether that round's model replaced the best so far; nil for round 0 and for other trials.
+        public package(set) var isKept: Bool?
+
+        /// The name, with the decision if a round was refused.
+        package var title: String { isKept == false ? "\(name) (refused)" : name }
 
         package init(name: String, value: Double, text: String, n: Int, seconds: Double, steps: Int?) {
             self.name = name
@@ -242,7 +249,7 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var rowsToDecide: Int?
     /// The command that trains cheap models on the same rows; nil if they have competed, or cannot.
     public var encoderCommand: String?
-    /// The gain from the model's own answers; nil if no such stage ran and nearly all training rows have a given answer.
+    /// The gain from the model's own answers; nil if it learned none and nearly all training rows have a given answer.
     public var selfTeaching: SelfTeaching?
     /// The frequency penalty with which the improved model writes greedy responses; nil for none.
     public var frequencyPenalty: Double?

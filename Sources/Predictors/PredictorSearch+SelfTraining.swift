@@ -1,0 +1,124 @@
+import Autodidact
+import Randomness
+import TaskLibrary
+import Texts
+
+// Self-training: the best models answer the rows that have no answer, and students learn those answers under noise (arXiv:1911.04252).
+// Scripts/improving/README.md compares the alternatives.
+extension PredictorSearch {
+    /// The most rows without an answer, and the most words in them, that are used; the graph of neighbours has a quadratic cost.
+    static let largestPool = (rows: 20_000, positions: 300_000)
+    /// The share of the remaining time in which the first teachers answer the pool.
+    private static let readingShare = 0.25
+    /// The shares of the pool that the heads learn one after another in the first round of labels; students learn the last.
+    private static let curriculum = [0.5, 0.65, 0.8, 0.9]
+    private static let mostRounds = 6
+
+    /// Whether the job has enough rows without an answer, and is of a kind that has gained from them.
+    var hasPool: Bool { [.label, .entities].contains(space.kind) && pool.count >= smallestPool }
+
+    /// Fewer rows would hardly change a model.
+    private var smallestPool: Int { max(16, examples.count / 4) }
+
+    /// Runs rounds until the time ends or two in succession gain nothing, and returns whether any ran.
+    mutating func selfTrain() throws -> Bool {
+        guard hasPool, !isSolved, let before = board.best, board.entries.contains(where: { $0.base != nil }) else { return false }
+        let began = elapsed()
+        guard var teachers = try firstTeachers() else {
+            notes.append("the time is too short for an encoder to learn from the rows without an answer; more --time may gain")
+            return false
+        }
+        reservedPace = before.pace
+        try report(before, ofRound: 0, isKept: false, steps: nil, began: began)
+        var record = (value: before.value, loss: before.loss)
+        var lastGain = 0
+        for round in 1...Self.mostRounds {
+            let began = elapsed()
+            var steps: Int?
+            if round == 1 && space.kind == .label {
+                try refitHeads(of: &teachers)
+            } else {
+                steps = try trainStudent(of: &teachers, key: key("student", round))
+                if steps == nil { return round > 1 }
+            }
+            let candidate = try board.candidate(of: teachers.entries, round: round)
+            try report(candidate, ofRound: round, isKept: board.offer(successor: candidate), steps: steps, began: began)
+            if candidate.value > record.value || candidate.loss < record.loss { lastGain = round }
+            record = (max(record.value, candidate.value), min(record.loss, candidate.loss))
+            if isSolved || round - lastGain >= 2 { break }
+        }
+        return true
+    }
+
+    /// The model on words and the two best encoders that have time to answer the pool, or else the fastest with a part of it.
+    private mutating func firstTeachers() throws -> Teachers? {
+        let encoders = try board.entries.filter { $0.base != nil }.map { (entry: $0, loss: try board.loss(of: $0.logits)) }
+        let ranked: [Leaderboard.Entry] = encoders.sorted { $0.loss < $1.loss }.map(\.entry)
+        let seconds = max(0, Self.readingShare * secondsLeft(pace: 0))
+        func affordableRows(at pace: Double) -> Int {
+            Int(min(Double(pool.count), seconds / max(pace, 1e-9) - Double(examples.count + board.examples.count)))
+        }
+        var chosen: [Leaderboard.Entry] = []
+        for entry in ranked where chosen.count < 2 && !chosen.contains(where: { $0.base == entry.base }) {
+            if affordableRows(at: chosen.reduce(entry.pace) { $0 + $1.pace }) == pool.count { chosen.append(entry) }
+        }
+        if chosen.isEmpty, let fastest = ranked.min(by: { $0.pace < $1.pace }) { chosen = [fastest] }
+        let rows = affordableRows(at: chosen.reduce(0) { $0 + $1.pace })
+        guard rows >= smallestPool else { return nil }
+        if rows < unanswered { notes.append("the cheap models use \(rows) of \(unanswered) rows without an answer") }
+        var teachers = Teachers(given: examples, pool: Array(pool.prefix(rows)), heldOut: board.examples, space: space, cores: cores)
+        for entry in board.entries.filter({ $0.base == nil }) + chosen { try teachers.add(entry) }
+        return teachers
+    }
+
+    /// Lets the teachers learn ever more of each other's labels without a change to the encoders, which takes seconds.
+    private func refitHeads(of teachers: inout Teachers) throws {
+        let work = LongWork("learning its own labels", of: Self.curriculum.count, isCountedBelow: false)
+        defer { work.end() }
+        for share in Self.curriculum where share == Self.curriculum[0] || secondsLeft(pace: 0) > 0 {
+            let lessons = try teachers.lessons(share: share)
+            teachers.refitWords(to: lessons)
+            try teachers.refitHeads(to: lessons) { secondsLeft(pace: 0) <= 0 }
+            work.advance(by: 1)
+        }
+    }
+
+    /// Fine-tunes the encoder that has waited longest, or a faster one, for one pass over the lessons; it then replaces its teacher.
+    ///
+    /// - Returns: The optimiser steps; nil if the time is too short for most of a pass, or if the student has diverged.
+    private mutating func trainStudent(of teachers: inout Teachers, key: SeedTree) throws -> Int? {
+        let lessons = try teachers.lessons(share: Self.curriculum[Self.curriculum.count - 1])
+        let rows: [Example] = lessons.flatMap { $0.example.parts(for: space.kind) }
+        let answered = Double(teachers.pool.count + examples.count)
+        func trainingSeconds(at pace: Double) -> Double { secondsLeft(pace: pace) - answered * pace }
+        func first(affording passes: Double) -> Leaderboard.Entry? {
+            teachers.entries.first {
+                $0.base != nil && trainingSeconds(at: $0.pace) > passes * Double(rows.count) * Self.trainingCost * $0.pace
+            }
+        }
+        guard let teacher = first(affording: 1) ?? first(affording: 0.6), case .encoder(let features, let head) = teacher.member else {
+            return nil
+        }
+        teachers.refitWords(to: lessons)
+        var settings = FineTuning.Settings(for: features, kind: space.kind, rows: rows.count)
+        settings.mostSteps = max(100, rows.count / settings.batch)
+        let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: cores)
+        let steps = try tuning.run(on: rows, noise: InputNoise(of: rows), key: key, secondsLeft: { trainingSeconds(at: teacher.pace) })
+        let member = Member.encoder(tuning.encoder, tuning.head)
+        let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
+        let student = Leaderboard.Entry(member, kind: Self.fineTuned, base: teacher.base, logits: logits, pace: teacher.pace)
+        guard !student.hasDiverged else {
+            noteDivergence(of: "student of the \(teacher.card.name)")
+            return nil
+        }
+        try teachers.add(student)
+        return steps
+    }
+
+    private func report(_ candidate: Leaderboard.Candidate, ofRound round: Int, isKept: Bool, steps: Int?, began: Double) throws {
+        let trial = Trial(
+            name: "round \(round), \(candidate.predictor.name)", value: candidate.value, n: board.examples.count,
+            seconds: elapsed() - began, steps: steps, round: round)
+        try found(trial, isKept ? candidate.predictor : nil)
+    }
+}
