@@ -23,11 +23,14 @@ from transformers import AutoModelForQuestionAnswering, AutoModelForTokenClassif
 
 CARD = "predictor/autodidact-predictor.json"
 
+# A word under each `wordDivision` of a card; scripts without spaces are not covered.
+WORDS = {None: r"[^\W_]+|\S", "digits": r"\d+|[^\W\d_]+|\S", "syllables": r"\d+|[^\W\d_\u1100-\u11ff\uac00-\ud7a3]+|\S"}
 
-def word_tokens(tokenizer: Any, texts: list[str], is_split: bool) -> tuple[Any, list[int], list[int]]:
+
+def word_tokens(tokenizer: Any, texts: list[str], pattern: str, is_split: bool) -> tuple[Any, list[int], list[int]]:
     """The model's input, and the first and the last token of each word of the last text."""
     text = " ".join(texts[-1].split())
-    words = list(re.finditer(r"[^\W_]+|\S", text))
+    words = list(re.finditer(pattern, text))
     sequence = len(texts) - 1
     if is_split:
         tokens = tokenizer(*([first] for first in texts[:-1]), [word[0] for word in words], is_split_into_words=True, return_tensors="pt")
@@ -39,13 +42,13 @@ def word_tokens(tokenizer: Any, texts: list[str], is_split: bool) -> tuple[Any, 
     return tokens, [indices[0] for indices in owned], [indices[-1] for indices in owned]
 
 
-def word_logits(folder: Path, is_passage: bool, rows: list[list[str]]) -> list[Any]:
+def word_logits(folder: Path, is_passage: bool, rows: list[list[str]], pattern: str) -> list[Any]:
     """The logits at each word's first token; for a passage, those of start and end, after those of no answer."""
     tokenizer = AutoTokenizer.from_pretrained(folder)
     model = (AutoModelForQuestionAnswering if is_passage else AutoModelForTokenClassification).from_pretrained(folder)
     found = []
     for texts in rows:
-        tokens, firsts, lasts = word_tokens(tokenizer, texts, is_split=model.config.model_type != "roberta")
+        tokens, firsts, lasts = word_tokens(tokenizer, texts, pattern, is_split=model.config.model_type != "roberta")
         output = model(**tokens)
         if is_passage:
             found.append(torch.stack([output.start_logits[0, [0, *firsts]], output.end_logits[0, [0, *lasts]]], 1))
@@ -54,9 +57,9 @@ def word_logits(folder: Path, is_passage: bool, rows: list[list[str]]) -> list[A
     return found
 
 
-def logits_of(folder: Path, reading: str, rows: list[list[str]]) -> Any:
+def logits_of(folder: Path, reading: str, rows: list[list[str]], pattern: str) -> Any:
     if reading in ("words", "passage"):
-        return word_logits(folder, reading == "passage", rows)
+        return word_logits(folder, reading == "passage", rows, pattern)
     model = SentenceTransformer(str(folder))
     if reading == "sentence":
         return model.encode([texts if len(texts) > 1 else texts[0] for texts in rows], convert_to_tensor=True)
@@ -90,7 +93,8 @@ def main(program: str, export: str, file: str, *columns: str) -> None:
             answered = Path(work, "answered.jsonl")
             subprocess.run([program, "apply", alone, file, "--output", answered], check=True, stdout=subprocess.DEVNULL)
             answers = [json.loads(line) for line in answered.read_text(encoding="utf-8").splitlines()]
-            found = logits_of(alone / "predictor" / member["folder"], member["input"], [[row[name] for name in columns] for row in answers])
+            rows = [[row[name] for name in columns] for row in answers]
+            found = logits_of(alone / "predictor" / member["folder"], member["input"], rows, WORDS[card["output"].get("wordDivision")])
         distances = (error(logits, card["output"], answer) for logits, answer in zip(found, answers, strict=True))
         errors = [distance for distance in distances if distance is not None]
         print(f"{member['name']}: {len(errors)} of {len(answers)} rows compared, largest difference {max(errors, default=0):.5f}")

@@ -9,12 +9,13 @@ import subprocess
 import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
+from pathlib import Path
 from typing import Any
 
 import numpy as np
 
 from .arms import AGENT, ALL, GIVEN, SETTINGS, TAUGHT
-from .jobs import Row
+from .jobs import JOBS, Row
 from .measurement import Measurement
 from .record import OURS, Entry
 from .scoring import interval, value
@@ -34,8 +35,6 @@ class ArmMeasurement(Measurement):
         SETTINGS[setting].write(arm, seed, options.tasks, tasks, options.validation)
         job = replace(SETTINGS[setting].job, minutes=options.minutes)
         super().__init__(name, job, argparse.Namespace(**vars(options) | {"tasks": tasks, "only": OURS}))
-        self.setting = setting
-        self.arm = arm
         self.seed = seed
         self.agent = [sys.executable, str(AGENT / "agent.py"), str(job.database(tasks))]
 
@@ -55,6 +54,15 @@ class ArmMeasurement(Measurement):
                 ).stdout
 
             return list(pool.map(play, self.job.questions(self.rows)))
+
+
+def measurement(setting: str, arm: str, seed: int, options: argparse.Namespace) -> Measurement:
+    """The run of an arm; with all answers, the same time and the same test rows it is the one of `bench-improve`, in its record."""
+    job = JOBS.get(setting)
+    if arm == ALL and job is not None and job.minutes == options.minutes and not options.validation:
+        shared = {"only": OURS, "record": Path(__file__).with_name("record.json")}
+        return Measurement(setting, job, argparse.Namespace(**vars(options) | shared))
+    return ArmMeasurement(setting, arm, seed, options)
 
 
 def table_line(setting: str, entries: dict[tuple[str, int], Entry]) -> str:
@@ -82,9 +90,10 @@ def table_line(setting: str, entries: dict[tuple[str, int], Entry]) -> str:
     return "| " + " | ".join(cells) + " |"
 
 
-def table(measurements: list[ArmMeasurement]) -> str:
-    settings: dict[str, dict[tuple[str, int], Entry]] = {each.setting: {} for each in measurements}
-    for each in measurements:
+def table(measurements: dict[tuple[str, str, int], Measurement]) -> str:
+    """The Markdown table of the runs of each setting, arm and seed."""
+    settings: dict[str, dict[tuple[str, int], Entry]] = {setting: {} for setting, _, _ in measurements}
+    for (setting, arm, seed), each in measurements.items():
         if entry := each.sides().get(OURS):
-            settings[each.setting][each.arm, each.seed] = entry
+            settings[setting][arm, seed] = entry
     return "\n".join([HEADER, *(table_line(setting, entries) for setting, entries in settings.items())])

@@ -146,7 +146,8 @@ final class Improver {
         environment.notify(
             "Stage \(record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
         let temperature = plan.settings["evaluation.temperature"]
-        let penalty: Float? = plan.settings[PenaltyChoice.settingKey].flatMap { Float($0) }
+        let stated: String? = model.overrides[PenaltyChoice.settingKey] ?? plan.settings[PenaltyChoice.settingKey]
+        let penalty: Float? = stated.flatMap { Float($0) }.flatMap { $0 > 0 ? $0 : nil }
         if temperature != evaluations.temperature || penalty != evaluations.penalty {
             evaluations = (temperature, penalty, EvaluationCache())
         }

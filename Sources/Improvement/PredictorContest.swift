@@ -92,11 +92,13 @@ struct PredictorContest {
             open.note("no cheap model was tried: \(reason)")
         } else if left > 0 || request.means == .encoder && state.trials.isEmpty {
             environment.notify("Trying cheap models, for up to \(Figures.seconds(left))")
-            let saved: Double = state.savedValue ?? -.infinity
+            var saved: Double = state.savedValue ?? -.infinity
             var search = PredictorSearch(
                 job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: left, clock: environment.world.clock
             ) { trial, newBest in
                 let leading: Double = open.record.contest?.savedValue ?? -.infinity
+                // Rounds that begin from a model as good as the saved one are judged as they would be without a stop.
+                if trial.round == 0 && trial.value >= saved { saved = -.infinity }
                 let kept: Predictor? = trial.value > saved ? newBest : nil
                 if let kept {
                     if kept.isSelfTrained, let replaced = try best(), !replaced.isSelfTrained {

@@ -32,6 +32,16 @@ struct Example: Sendable {
         return best
     }
 
+    /// The first rows, up to so many texts or words.
+    static func first(of examples: [Example], positions: Int) -> [Example] {
+        var count = 0
+        return Array(
+            examples.prefix { example in
+                defer { count += max(1, example.words.count) }
+                return count < positions
+            })
+    }
+
     /// The number of spans that begin or end inside a word, and so are learned with all of it.
     var widenedSpans: Int {
         spans.count { given in

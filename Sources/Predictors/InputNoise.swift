@@ -26,7 +26,9 @@ struct InputNoise {
     func varied(_ example: Example, key: SeedTree) -> Example {
         var generator = key.generator
         guard case .spans = example.target else {
-            let texts: [String] = example.texts.map { Self.shortened($0, by: &generator) }
+            let texts: [String] = example.texts.map {
+                Self.shortened($0, by: &generator).split(separator: " ").joined(separator: " ")
+            }
             return Example(texts: texts, target: example.target, kind: .label)
         }
         var text = ""
@@ -47,10 +49,12 @@ struct InputNoise {
         return Example(texts: [text], target: .spans(spans), kind: .entities, division: example.division)
     }
 
-    /// A text without some of its words; it keeps its outer spaces, and stays whole rather than lose all words.
+    /// A text without some of its words, or the whole text if none would be left.
+    ///
+    /// All spaces stay, since an entity beside the text must not be joined to another word.
     private static func shortened(_ text: String, by generator: inout KeyedGenerator) -> String {
-        let parts = text.split(separator: " ", omittingEmptySubsequences: false)
-        let kept = parts.filter { $0.isEmpty || generator.uniform() >= dropChance }
+        let words = text.split(separator: " ", omittingEmptySubsequences: false)
+        let kept: [Substring] = words.map { generator.uniform() < dropChance ? "" : $0 }
         return kept.allSatisfy(\.isEmpty) ? text : kept.joined(separator: " ")
     }
 

@@ -10,6 +10,8 @@ extension PredictorSearch {
     static let largestPool = (rows: 20_000, positions: 300_000)
     /// The share of the remaining time in which the first teachers answer the pool.
     private static let readingShare = 0.25
+    /// The same if only a part of the pool fits, which leaves a student the time to learn that part and to answer it again.
+    private static let partialShare = 0.15
     /// The shares of the pool that the heads learn one after another in the first round of labels; students learn the last.
     private static let curriculum = [0.5, 0.65, 0.8, 0.9]
     private static let mostRounds = 6
@@ -18,17 +20,28 @@ extension PredictorSearch {
     var hasPool: Bool { [.label, .entities].contains(space.kind) && pool.count >= smallestPool }
 
     /// Fewer rows would hardly change a model.
-    private var smallestPool: Int { max(16, examples.count / 4) }
+    private var smallestPool: Int { max(16, givenRows / 4) }
+
+    /// The texts or words that the model on words learns in a round, a third of those of its first training.
+    private var wordPositions: Int { mostWordPositions / 3 }
 
     /// Runs rounds until the time ends or two in succession gain nothing, and returns whether any ran.
     mutating func selfTrain() throws -> Bool {
-        guard hasPool, !isSolved, let before = board.best, board.entries.contains(where: { $0.base != nil }) else { return false }
-        let began = elapsed()
-        guard var teachers = try firstTeachers() else {
-            notes.append("the time is too short for an encoder to learn from the rows without an answer; more --time may gain")
+        guard unanswered >= 16, !isSolved else { return false }
+        guard hasPool, let before = board.best, board.entries.contains(where: { $0.base != nil }) else {
+            notes.append(
+                "the cheap models leave out the \(unanswered) rows without an answer; they learn such rows only for labels and entities, "
+                    + "with an encoder, and if there are at least \(smallestPool)")
             return false
         }
+        let began = elapsed()
+        let tooShort = "the time is too short for an encoder to learn from the rows without an answer; more --time may gain"
         reservedPace = before.pace
+        guard var teachers = try firstTeachers() else {
+            reservedPace = 0
+            notes.append(tooShort)
+            return false
+        }
         try report(before, ofRound: 0, isKept: false, steps: nil, began: began)
         var record = (value: before.value, loss: before.loss)
         var lastGain = 0
@@ -39,6 +52,7 @@ extension PredictorSearch {
                 try refitHeads(of: &teachers)
             } else {
                 steps = try trainStudent(of: &teachers, key: key("student", round))
+                if steps == nil && round == 1 { notes.append(tooShort) }
                 if steps == nil { return round > 1 }
             }
             let candidate = try board.candidate(of: teachers.entries, round: round)
@@ -54,16 +68,22 @@ extension PredictorSearch {
     private mutating func firstTeachers() throws -> Teachers? {
         let encoders = try board.entries.filter { $0.base != nil }.map { (entry: $0, loss: try board.loss(of: $0.logits)) }
         let ranked: [Leaderboard.Entry] = encoders.sorted { $0.loss < $1.loss }.map(\.entry)
-        let seconds = max(0, Self.readingShare * secondsLeft(pace: 0))
-        func affordableRows(at pace: Double) -> Int {
-            Int(min(Double(pool.count), seconds / max(pace, 1e-9) - Double(examples.count + board.examples.count)))
+        let left = max(0, secondsLeft(pace: 0))
+        let others = Double(givenRows + board.examples.count)
+        let length = relativeLength(of: pool)
+        func affordableRows(at pace: Double, share: Double) -> Int {
+            Int(min(Double(pool.count), (share * left / max(pace, 1e-9) - others) / length))
         }
         var chosen: [Leaderboard.Entry] = []
         for entry in ranked where chosen.count < 2 && !chosen.contains(where: { $0.base == entry.base }) {
-            if affordableRows(at: chosen.reduce(entry.pace) { $0 + $1.pace }) == pool.count { chosen.append(entry) }
+            let pace: Double = chosen.reduce(entry.pace) { $0 + $1.pace }
+            if affordableRows(at: pace, share: Self.readingShare) == pool.count { chosen.append(entry) }
         }
-        if chosen.isEmpty, let fastest = ranked.min(by: { $0.pace < $1.pace }) { chosen = [fastest] }
-        let rows = affordableRows(at: chosen.reduce(0) { $0 + $1.pace })
+        var rows = pool.count
+        if chosen.isEmpty, let fastest = ranked.min(by: { $0.pace < $1.pace }) {
+            chosen = [fastest]
+            rows = affordableRows(at: fastest.pace, share: Self.partialShare)
+        }
         guard rows >= smallestPool else { return nil }
         if rows < unanswered { notes.append("the cheap models use \(rows) of \(unanswered) rows without an answer") }
         var teachers = Teachers(given: examples, pool: Array(pool.prefix(rows)), heldOut: board.examples, space: space, cores: cores)
@@ -77,7 +97,7 @@ extension PredictorSearch {
         defer { work.end() }
         for share in Self.curriculum where share == Self.curriculum[0] || secondsLeft(pace: 0) > 0 {
             let lessons = try teachers.lessons(share: share)
-            teachers.refitWords(to: lessons)
+            teachers.refitWords(to: lessons, positions: wordPositions)
             try teachers.refitHeads(to: lessons) { secondsLeft(pace: 0) <= 0 }
             work.advance(by: 1)
         }
@@ -87,23 +107,24 @@ extension PredictorSearch {
     ///
     /// - Returns: The optimiser steps; nil if the time is too short for most of a pass, or if the student has diverged.
     private mutating func trainStudent(of teachers: inout Teachers, key: SeedTree) throws -> Int? {
+        guard secondsLeft(pace: 0) > 0 else { return nil }
         let lessons = try teachers.lessons(share: Self.curriculum[Self.curriculum.count - 1])
         let rows: [Example] = lessons.flatMap { $0.example.parts(for: space.kind) }
-        let answered = Double(teachers.pool.count + examples.count)
-        func trainingSeconds(at pace: Double) -> Double { secondsLeft(pace: pace) - answered * pace }
+        let answering = Double(teachers.pool.count) * relativeLength(of: teachers.pool) + Double(givenRows)
+        let learning = Double(rows.count) * relativeLength(of: rows) * Self.trainingCost
+        func trainingSeconds(at pace: Double) -> Double { secondsLeft(pace: pace) - answering * pace }
         func first(affording passes: Double) -> Leaderboard.Entry? {
-            teachers.entries.first {
-                $0.base != nil && trainingSeconds(at: $0.pace) > passes * Double(rows.count) * Self.trainingCost * $0.pace
-            }
+            teachers.entries.first { $0.base != nil && trainingSeconds(at: $0.pace) > passes * learning * $0.pace }
         }
         guard let teacher = first(affording: 1) ?? first(affording: 0.6), case .encoder(let features, let head) = teacher.member else {
             return nil
         }
-        teachers.refitWords(to: lessons)
+        teachers.refitWords(to: lessons, positions: wordPositions)
         var settings = FineTuning.Settings(for: features, kind: space.kind, rows: rows.count)
         settings.mostSteps = max(100, rows.count / settings.batch)
         let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: cores)
         let steps = try tuning.run(on: rows, noise: InputNoise(of: rows), key: key, secondsLeft: { trainingSeconds(at: teacher.pace) })
+        if steps == 0 { return nil }
         let member = Member.encoder(tuning.encoder, tuning.head)
         let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
         let student = Leaderboard.Entry(member, kind: Self.fineTuned, base: teacher.base, logits: logits, pace: teacher.pace)
@@ -113,6 +134,15 @@ extension PredictorSearch {
         }
         try teachers.add(student)
         return steps
+    }
+
+    /// The mean length of some rows over that of the held-out rows, on which each pace was measured.
+    private func relativeLength(of rows: [Example]) -> Double {
+        func mean(_ rows: [Example]) -> Double {
+            let sizes: [Int] = rows.map { row in space.kind == .entities ? row.words.count : row.texts.reduce(0) { $0 + $1.utf8.count } }
+            return Double(1 + sizes.reduce(0, +)) / Double(max(1, rows.count))
+        }
+        return mean(rows) / mean(board.examples)
     }
 
     private func report(_ candidate: Leaderboard.Candidate, ofRound round: Int, isKept: Bool, steps: Int?, began: Double) throws {

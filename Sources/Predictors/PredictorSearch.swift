@@ -59,6 +59,8 @@ package struct PredictorSearch {
     let examples: [Example]
     /// The rows without an answer that self-training may use, in random order.
     let pool: [Example]
+    /// The training rows with a target, before long ones were divided.
+    let givenRows: Int
     /// All rows without an answer.
     let unanswered: Int
     private let testRows: Int
@@ -104,8 +106,9 @@ package struct PredictorSearch {
         let drawn: [Example] = shuffled(open.count).prefix(Self.largestPool.rows).map {
             Example(open[$0], codec: codec, division: located.first?.division)
         }
+        givenRows = located.count
         unanswered = open.count
-        pool = Self.first(of: drawn, positions: Self.largestPool.positions)
+        pool = Example.first(of: drawn, positions: Self.largestPool.positions)
         elapsed = { (clock.monotonic() - began) / .seconds(1) }
         self.key = key
         self.cores = cores
@@ -161,9 +164,11 @@ package struct PredictorSearch {
         return seconds - elapsed() - Double(board.examples.count) * pace - max(0, test - 0.1 * seconds)
     }
 
+    /// The texts or words that a model on words learns; with up to 200 outputs they take about a fifth of the time.
+    var mostWordPositions: Int { Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))) }
+
     private mutating func fitWords() throws {
-        // With up to 200 outputs this takes about a fifth of the time.
-        let rows = Self.first(of: examples, positions: Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))))
+        let rows = Example.first(of: examples, positions: mostWordPositions)
         if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
         let model = WordModel(training: rows, in: space)
         try enter(Leaderboard.Entry(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits)), began: 0)
@@ -180,7 +185,7 @@ package struct PredictorSearch {
         let pace = (elapsed() - sampled) / Double(sample.reduce(0) { $0 + $1.count }) * meanTokens
         let stored = features.input == .passage ? try features.checkpoint.storedHead(for: .passage, outputs: space.width) : nil
         // A tagger gains little from a frozen encoder, whose head only has to start the fine-tuning.
-        let rows = stored != nil ? [] : Self.first(of: examples, positions: features.input == .words ? 8_000 : 50_000)
+        let rows = stored != nil ? [] : Example.first(of: examples, positions: features.input == .words ? 8_000 : 50_000)
         let fits = elapsed() + Double(rows.count + tokens.count) * pace <= Self.frozenShare * seconds
         guard secondsLeft(pace: pace) > Double(min(rows.count, 64)) * pace, fits || !isOptional else { return nil }
 
@@ -292,15 +297,5 @@ package struct PredictorSearch {
         guard let blend = try board.add(entry) else { return }
         let blended = Trial(name: blend.predictor.name, value: blend.value, n: rows, seconds: elapsed() - trained, steps: nil)
         try found(blended, board.offer(blend) ? blend.predictor : nil)
-    }
-
-    /// The first rows, up to so many texts or words.
-    private static func first(of examples: [Example], positions: Int) -> [Example] {
-        var count = 0
-        return Array(
-            examples.prefix { example in
-                defer { count += max(1, example.words.count) }
-                return count < positions
-            })
     }
 }

@@ -81,10 +81,10 @@ struct Teachers {
         return (0..<repeats).flatMap { _ in given.enumerated().map { (example: $1, row: $0) } } + own
     }
 
-    /// Trains the model on words anew.
-    mutating func refitWords(to lessons: [Lesson]) {
+    /// Trains the model on words anew, on the first lessons up to so many texts or words.
+    mutating func refitWords(to lessons: [Lesson], positions: Int) {
         guard let index = teachers.firstIndex(where: { $0.entry.base == nil }) else { return }
-        let model = WordModel(training: lessons.map(\.example), in: space)
+        let model = WordModel(training: Example.first(of: lessons.map(\.example), positions: positions), in: space)
         let entry = Leaderboard.Entry(.words(model), kind: teachers[index].entry.kind, logits: heldOut.map(model.logits))
         teachers[index] = Teacher(entry: entry, logits: pool.map(model.logits))
     }

@@ -92,6 +92,8 @@ extension CommandLineTests {
                 try await Self.checkCommands(on: id, winner: winner, bluePrompt: lower + " 215", in: place)
                 let card = try Self.text(of: "out/predictor/autodidact-predictor.json", in: place)
                 #expect(card.contains("encoder tiny") && !card.contains("linear model on words"), "\(card)")
+                try await Self.checkProbabilities(of: id, in: place)
+                try await Self.checkTravels(id, winner: winner, in: place)
             }
         }
 

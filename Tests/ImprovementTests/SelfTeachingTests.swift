@@ -120,7 +120,7 @@ struct SelfTeachingTests {
     func nothing() throws {
         var result = result(gaining: 0)
         result.selfTeaching = ImprovementResult.SelfTeaching(givenAlone: nil)
-        #expect(result.selfTeachingVerdict == "Self-teaching added nothing: no stage of it ran.")
+        #expect(result.selfTeachingVerdict == "Self-teaching added nothing: the language model had no stage of it.")
         result.stages = [try stage("sft"), try stage("online-rft", isKept: false)]
         #expect(result.selfTeachingVerdict == "Self-teaching added nothing: no stage of it was kept.")
         result.winner = "frozen encoder"

@@ -23,7 +23,7 @@ struct SelfTrainingTests {
         return Job(header: Job.Header(name: "letters", kind: .labels, columns: JobColumns(), labels: Self.labels), rows: rows)
     }
 
-    private func search(_ job: Job, cores: Int = 1) throws -> (trials: [PredictorSearch.Trial], best: Predictor) {
+    private func search(_ job: Job, cores: Int = 1) throws -> (trials: [PredictorSearch.Trial], best: Predictor, notes: [String]) {
         var trials: [PredictorSearch.Trial] = []
         var best: Predictor?
         let codec = try #require(AnswerCodec(job))
@@ -31,25 +31,26 @@ struct SelfTrainingTests {
             trials.append($0)
             best = $1 ?? best
         }
-        #expect(try search.run(encoders: [EncoderSource(name: "tiny", folder: PredictorSearchTests.encoder)]) == [])
-        return (trials, try #require(best))
+        let notes = try search.run(encoders: [EncoderSource(name: "tiny", folder: PredictorSearchTests.encoder)])
+        return (trials, try #require(best), notes)
     }
 
     @Test("it learns words that only rows without an answer have, equally on any number of cores")
     func newWords() async throws {
         let found = try search(job(unanswered: 240))
         let rounds: [Int] = found.trials.compactMap(\.round)
-        #expect(rounds.count >= 3 && rounds == Array(rounds.indices))
+        #expect(rounds.count >= 3 && rounds == Array(rounds.indices) && found.notes == [])
         #expect(found.best.isSelfTrained && found.best.name == "self-trained blend of 2 models")
         let answers = try await found.best.predictions(for: ["a e i k", "a e i z", "u m q k", "u m q z"])
         #expect(answers.map(\.response) == Self.labels + Self.labels)
         #expect(try search(job(unanswered: 240), cores: 2).best.identity == found.best.identity)
     }
 
-    @Test("a few rows without an answer change nothing")
+    @Test("a few rows without an answer change nothing, and a note says why")
     func smallPool() throws {
         let found = try search(job(unanswered: 20))
         #expect(!found.best.isSelfTrained && found.trials.allSatisfy { $0.round == nil })
+        #expect(found.notes.count == 1 && found.notes.allSatisfy { $0.contains("the 20 rows without an answer") && $0.hasSuffix("25") })
         #expect(try search(job(unanswered: 0)).best.identity == found.best.identity)
     }
 

@@ -13,8 +13,8 @@ public struct EvaluationSettings: Sendable, Hashable, Codable {
 
     /// Whether the gate stops reading held-out problems once its decision is certain; for runs of one generation.
     public var stopsEarly = false
-    /// The frequency penalty of a local model's greedy responses in a run; samples have none.
-    public var frequencyPenalty: Float = 0
+    /// The frequency penalty of a local model's greedy responses in a run, which the run's setup gives to the policy.
+    package var frequencyPenalty: Float = 0
 
     /// Creates settings; the defaults are 1,000 problems with 8 samples at temperature 1, and 500 sealed problems.
     public init(problems: Int = 1000, samplesPerProblem: Int = 8, temperature: Float = 1, sealedProblems: Int = 500) {

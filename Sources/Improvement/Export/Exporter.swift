@@ -176,6 +176,7 @@ struct Exporter {
         if judge == nil, let untested = card, !untested.isTested, !untested.isPlayed {
             let policy = EmbeddedPolicy(
                 base.directory, name: run.id, conversation: conversation, adapter: learned, cores: environment.cores)
+            await policy.setGreedyPenalty(untested.frequencyPenalty)
             card = try await calibrated(untested, by: policy)
         }
         func mergeAndSave() throws {

@@ -23,7 +23,7 @@ extension ImprovementResult {
             return "Self-teaching added nothing: the \(winner) \(reason)."
         }
         let own = stages.filter(\.isSelfTeaching)
-        if own.isEmpty { return "Self-teaching added nothing: no stage of it ran." }
+        if own.isEmpty { return "Self-teaching added nothing: the language model had no stage of it." }
         if !own.contains(where: \.isPromoted) { return "Self-teaching added nothing: no stage of it was kept." }
         return "The gain of self-teaching is not measured separately, since no kept stage learned given answers alone."
     }
@@ -31,10 +31,15 @@ extension ImprovementResult {
     /// The held-out results of the winner's rounds of self-teaching; nil if it had none.
     var roundsPlot: RoundsPlot? {
         if winner != nil {
-            let tried: [Trial] = (trials ?? []).filter { $0.round != nil }
-            guard tried.count > 1 else { return nil }
+            // A resumed search counts its rounds anew.
+            let all: [Trial] = (trials ?? []).filter { $0.round != nil }
+            let starts: [Int] = all.indices.filter { all[$0].round == 0 }
+            let attempts: [ArraySlice<Trial>] = zip(starts, starts.dropFirst() + [all.count]).map { all[$0..<$1] }
+            guard keepsEarlier != true, let tried = attempts.last(where: { $0.contains { $0.isKept == true } }) ?? attempts.last,
+                tried.count > 1
+            else { return nil }
             let rounds = tried.map { RoundsPlot.Round(value: $0.value, text: $0.text, isKept: $0.isKept ?? true) }
-            return RoundsPlot(rounds: rounds, measure: primary(after).name, n: tried[0].n)
+            return RoundsPlot(rounds: rounds, measure: primary(after).name, n: tried[tried.startIndex].n)
         }
         let own = stages.filter(\.isSelfTeaching)
         guard let first = own.first else { return nil }
