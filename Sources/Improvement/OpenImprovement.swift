@@ -202,7 +202,7 @@ final class OpenImprovement {
         let outcome =
             stage.hasFinalist == false
             ? "had no finalist: no candidate was ahead on the training rows" + (stage.isCut == true ? " when its budget ran out" : "")
-            : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) of "
+            : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) on "
                 + "\(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(PlainWords.sentence(generation.decision.reason)))")
         environment.notify("Stage \(record.stages.count) \(outcome)")
     }

@@ -37,7 +37,7 @@ struct PenaltyChoice {
 }
 
 extension PenaltyChoice {
-    /// Compares a model's answers to so many held-out rows, and leaves its penalty undefined.
+    /// Compares a model's answers to so many held-out rows; the caller then sets the chosen penalty.
     ///
     /// - Parameter known: The answer to a problem under a penalty, or under none, if a gate has asked for it.
     init(for answers: GreedyAnswers, rows: Int, scoring: JobScoring, known: (Problem, Float?) -> Episode?) async throws {

@@ -113,7 +113,7 @@ struct PredictorContest {
                 try add(shown)
                 if let kept, trial.value < leading {
                     let reason = kept.isSelfTrained ? "it has learned from more rows" : "its probabilities fit better"
-                    environment.notify("It is preferred: the scores differ only within the noise, and \(reason).")
+                    environment.notify("It replaces the best so far: their scores differ only within the noise, and \(reason).")
                 }
             }
             for note in try search.run(encoders: encoders) { open.note(note) }
@@ -222,7 +222,7 @@ struct PredictorContest {
     private func add(_ trial: ImprovementResult.Trial) throws {
         open.record.contest?.trials.append(trial)
         try open.save()
-        let start = trial.round == nil ? "Tried" : "Self-teaching,"
+        let start = trial.round.map { $0 == 0 ? "Best" : "Self-teaching," } ?? "Tried"
         let result = "\(trial.text) on \(counted(trial.n, "held-out row")), \(Figures.seconds(trial.seconds))"
         environment.notify("\(start) \(trial.title): \(result)")
     }

@@ -42,7 +42,8 @@ extension PredictorSearch {
             notes.append(tooShort)
             return false
         }
-        try report(before, ofRound: 0, isKept: false, steps: nil, began: began)
+        let name = "before self-teaching on \(teachers.pool.count) rows, \(before.predictor.name)"
+        try found(Trial(name: name, value: before.value, n: board.examples.count, seconds: elapsed() - began, steps: nil, round: 0), nil)
         var record = (value: before.value, loss: before.loss)
         var lastGain = 0
         for round in 1...Self.mostRounds {
@@ -56,7 +57,10 @@ extension PredictorSearch {
                 if steps == nil { return round > 1 }
             }
             let candidate = try board.candidate(of: teachers.entries, round: round)
-            try report(candidate, ofRound: round, isKept: board.offer(successor: candidate), steps: steps, began: began)
+            let trial = Trial(
+                name: "round \(round), \(candidate.predictor.name)", value: candidate.value, n: board.examples.count,
+                seconds: elapsed() - began, steps: steps, round: round)
+            try found(trial, board.offer(successor: candidate) ? candidate.predictor : nil)
             if candidate.value > record.value || candidate.loss < record.loss { lastGain = round }
             record = (max(record.value, candidate.value), min(record.loss, candidate.loss))
             if isSolved || round - lastGain >= 2 { break }
@@ -143,12 +147,5 @@ extension PredictorSearch {
             return Double(1 + sizes.reduce(0, +)) / Double(max(1, rows.count))
         }
         return mean(rows) / mean(board.examples)
-    }
-
-    private func report(_ candidate: Leaderboard.Candidate, ofRound round: Int, isKept: Bool, steps: Int?, began: Double) throws {
-        let trial = Trial(
-            name: "round \(round), \(candidate.predictor.name)", value: candidate.value, n: board.examples.count,
-            seconds: elapsed() - began, steps: steps, round: round)
-        try found(trial, isKept ? candidate.predictor : nil)
     }
 }

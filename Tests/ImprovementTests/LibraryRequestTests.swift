@@ -51,16 +51,17 @@ struct LibraryRequestTests {
     @Test("a run's frequency penalty comes with its model, and changes greedy responses")
     func penalty() async throws {
         let store = try scratch.store()
-        let task = TaskRequest(try await sums(60), verifier: "number")
+        let task = TaskRequest(try await sums(120), verifier: "number")
         let small = ["generations=1", "recipe.steps=1", "evaluation.samplesPerProblem=1", "retention.tasks=", "recipe.learningRate=1e-9"]
+        let rows = try await ProblemRow.first(20, of: "arithmetic", levels: [2])
         var responses: [[TokenID]] = []
         for penalty in [0, 2] {
             let settings = small + ["evaluation.frequencyPenalty=\(penalty)"]
             _ = try await RunRequest(recipe: "sft", model: "seedling", task: task, settings: settings).run(
                 in: store, environment: environment)
             let policy = try await ModelRequest.open(run: "last", in: store, environment: environment)
-            let request = SamplingRequest(prompt: policy.prompt(for: "1111 1111 1111"), count: 1, key: SeedTree(root: 1))
-            responses.append(try await policy.sample([request], options: .greedy(maximumTokens: 40))[0][0].tokens)
+            let requests = rows.map { SamplingRequest(prompt: policy.prompt(for: $0.prompt), count: 1, key: SeedTree(root: 1)) }
+            responses.append(try await policy.sample(requests, options: .greedy(maximumTokens: 80)).flatMap { $0[0].tokens })
         }
         #expect(responses[0] != responses[1])
     }

@@ -12,10 +12,10 @@ import Testing
 
 @Suite("The gain of self-teaching")
 struct SelfTeachingTests {
-    private func stage(_ recipe: String, isKept: Bool = true) throws -> ImprovementResult.Stage {
+    private func stage(_ recipe: String, isKept: Bool = true, command: String = "") throws -> ImprovementResult.Stage {
         let json = """
             {"recipe":"\(recipe)","source":"","runID":"","isPromoted":\(isKept),"reason":"","n":100,"before":0.1,"after":0.5,\
-            "seconds":1,"command":""}
+            "seconds":1,"command":"\(command)"}
             """
         return try JSONDecoder().decode(ImprovementResult.Stage.self, from: Data(json.utf8))
     }
@@ -73,12 +73,15 @@ struct SelfTeachingTests {
         let store = try scratch.store()
         let letters = ["a", "e", "i", "m", "q", "u"]
         func text(_ row: Int) -> String { [row / 2, row / 12, row / 72].map { letters[$0 % 6] }.joined(separator: " ") }
-        // Only the rows without an answer show that k comes with x, and z with y. Wrong labels keep the search going.
-        let given: [String] = (0..<120).map { "\(text($0)) \(["x", "y"][$0 % 2]),\($0 % 2 == 0 || $0 % 13 == 0 ? "ex" : "why")" }
-        let open: [String] = (0..<240).map { "\(text($0)) \(["x k", "y z"][$0 % 2])," }
-        let tested: [String] = (0..<60).map { "\(text($0)) \(["k,ex", "z,why"][$0 % 2])" }
-        var request = ImprovementRequest(file: try scratch.write("rows.csv", ["text,label"] + given + open), seconds: 1e6)
-        request.test = try scratch.write("test.csv", ["text,label"] + tested)
+        func rows(_ numbers: Range<Int>, _ endings: [String], _ split: String) -> [String] {
+            numbers.map { "\(text($0)) \(endings[$0 % 2]),\(split)" }
+        }
+        // Only the rows without an answer show that k comes with x, and z with y. One wrong label keeps the search going.
+        var lines = ["text,label,split", "u u u x,why,validation"]
+        lines += rows(0..<100, ["x,ex", "y,why"], "train") + rows(0..<240, ["x k,", "y z,"], "train")
+        lines += rows(100..<130, ["x,ex", "y,why"], "validation") + rows(60..<72, ["k,ex", "z,why"], "validation")
+        lines += rows(0..<60, ["k,ex", "z,why"], "test")
+        var request = ImprovementRequest(file: try scratch.write("rows.csv", lines), seconds: 1e6)
         request.by = .encoder
         request.embeddings =
             URL(fileURLWithPath: #filePath).deletingLastPathComponent().deletingLastPathComponent()
@@ -114,6 +117,15 @@ struct SelfTeachingTests {
         }
         #expect(result.html.contains("before self-teaching: 0.7; round 1, refused: 0.6; round 2, kept: 0.8"))
         #expect(result.text().contains("round 1 (refused)") && result.text().contains("changed the accuracy by +25.0"))
+    }
+
+    @Test("a result says if it answers without the penalty of its gates")
+    func droppedPenalty() throws {
+        var result = result(gaining: 0)
+        result.stages = [try stage("sft", command: "--set evaluation.frequencyPenalty=0.5")]
+        #expect(result.text().contains("answers without the frequency penalty"))
+        result.frequencyPenalty = 0.5
+        #expect(!result.text().contains("answers without the frequency penalty"))
     }
 
     @Test("is nothing if the winner has not taught itself")

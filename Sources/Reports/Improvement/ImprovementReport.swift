@@ -27,7 +27,10 @@ extension ImprovementResult {
     }
 
     private var penaltyCaveat: String {
-        guard let frequencyPenalty else { return "" }
+        guard let frequencyPenalty else {
+            let hadOne = stages.contains { $0.command.contains("evaluation.frequencyPenalty=") }
+            return hadOne ? " The improved model answers without the frequency penalty that the stages' commands name." : ""
+        }
         return " The improved model had a frequency penalty of \(frequencyPenalty) against loops; other programs need it too."
     }
 
