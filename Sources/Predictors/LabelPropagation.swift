@@ -1,7 +1,7 @@
 import Synchronization
 import Tensors
 
-/// The smoothing of label probabilities over a graph of nearest neighbours (Zhou et al. 2003; arXiv:1904.04717).
+/// The smoothing of label probabilities over a graph of nearest neighbours (arXiv:1904.04717).
 ///
 /// A classifier from few rows often cuts through a cluster of similar rows, which the neighbours then join again.
 struct LabelPropagation {
