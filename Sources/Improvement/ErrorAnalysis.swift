@@ -178,7 +178,7 @@ struct ErrorAnalysis {
                 count(
                     isAnswerable ? "answerable" : "unanswerable", isRight: isRight,
                     confusion: [isAnswerable ? "an answer" : "no answer", answered])
-            } else if kind == .labelSets || kind == .entities {
+            } else if kind == .labelSets || kind == .entities || job.job.header.codec?.kind == .entities {
                 guard let row = job.row(of: episode.problem), let expected = items(of: row.shownAnswer, in: row) else { continue }
                 let answered = isRight ? expected : items(of: episode.response, in: row) ?? [:]
                 for name in Set(expected.keys).union(answered.keys) {

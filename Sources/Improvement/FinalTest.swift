@@ -16,8 +16,10 @@ struct FinalTest {
     var validated: [Episode] = []
     /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
     var overtime = 0.0
-    /// Returns the model from before self-teaching, whose weights may replace the improved ones; nil if there is none.
-    var undoSelfTeaching: (() async throws -> GreedyAnswers)?
+    /// The model from before self-teaching; nil if there is none.
+    var givenAlone: GreedyAnswers?
+    /// Puts that model's weights in the place of the improved ones; nil if it has its own.
+    var undoSelfTeaching: (() async throws -> Void)?
 
     /// The facts about a predictor that a result states.
     struct TestedPredictor {
@@ -86,7 +88,7 @@ struct FinalTest {
         let calibrates = family.responseSpace != .ranking && family.harness == nil && !isAtEndpoint && predictor == nil
         let plan =
             switch budget {
-            case .time where undoSelfTeaching != nil:
+            case .time where givenAlone != nil:
                 (testShare: 0.4, calibrationShare: 0.15, calibrationRows: StagePlanner.calibrationRows)
             case .time: (testShare: 0.62, calibrationShare: 0.55, calibrationRows: StagePlanner.calibrationRows)
             case .spending: (testShare: calibrates ? 0.8 : 1, calibrationShare: 1.0, calibrationRows: 100)
@@ -111,10 +113,11 @@ struct FinalTest {
             wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, improved.episodes
         ).joined()
 
-        var givenAlone: [Episode] = []
-        if let answers = try await undoSelfTeaching?() {
+        var untaught: [Episode] = []
+        if let givenAlone {
+            try await undoSelfTeaching?()
             let share: Double? = predictor == nil ? 0.9 : nil
-            givenAlone += try await inBlocks(played.map(\.problem), "testing without self-teaching", share: share, answers.episodes)
+            untaught += try await inBlocks(played.map(\.problem), "testing without self-teaching", share: share, givenAlone.episodes)
                 .joined()
         }
 
@@ -127,7 +130,7 @@ struct FinalTest {
         }
         try family.verifier.confirm()
         return Measurement(
-            after: played.map(Self.wrongIfUnscorable), before: before, givenAlone: givenAlone.map(Self.wrongIfUnscorable),
+            after: played.map(Self.wrongIfUnscorable), before: before, givenAlone: untaught.map(Self.wrongIfUnscorable),
             heldOut: calibrating,
             calibration: Calibration(of: calibrating, in: family),
             unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,

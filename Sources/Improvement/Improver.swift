@@ -242,13 +242,11 @@ final class Improver {
             validated: decoding?.episodes ?? choice.heldOut,
             overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
         if let predictor = choice.winner {
-            test.undoSelfTeaching = try contest.beforeSelfTraining(of: predictor).map { given in { given } }
+            test.givenAlone = try contest.beforeSelfTraining(of: predictor, earlier: earlier)
         } else if let given = stages.map(\.summary).lastBeforeSelfTeaching {
             let snapshot = try open.store.incumbent(of: given.runID)
-            test.undoSelfTeaching = {
-                try await policy.restore(snapshot)
-                return improved
-            }
+            test.givenAlone = improved
+            test.undoSelfTeaching = { try await policy.restore(snapshot) }
         }
         let measured = try await test.run(known: penalty == evaluations.penalty ? cache : EvaluationCache())
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)

@@ -199,11 +199,15 @@ final class OpenImprovement {
         record.pending = nil
         record.evaluationSeconds += summary.seconds[.evaluate]
         try save()
+        let heldOut = job.job.answered(.heldOut).count
+        let rows =
+            stage.n < heldOut
+            ? "\(stage.n) of \(heldOut) held-out rows, as many as the decision needed or its time allowed" : "\(stage.n) held-out rows"
         let outcome =
             stage.hasFinalist == false
             ? "had no finalist: no candidate was ahead on the training rows" + (stage.isCut == true ? " when its budget ran out" : "")
-            : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) on "
-                + "\(stage.n) held-out rows" + (stage.isPromoted ? "" : " (\(PlainWords.sentence(generation.decision.reason)))")
+            : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) on \(rows)"
+                + (stage.isPromoted ? "" : " (\(PlainWords.sentence(generation.decision.reason)))")
         environment.notify("Stage \(record.stages.count) \(outcome)")
     }
 

@@ -64,9 +64,9 @@ struct PredictorContest {
     func earlier() throws -> Predictor? { try open.earlierWinner?.predictor(cores: environment.cores) }
 
     /// The answers of the predictor that a self-trained one has replaced; nil for other predictors, and for the continued result's.
-    func beforeSelfTraining(of predictor: Predictor) throws -> GreedyAnswers? {
+    func beforeSelfTraining(of predictor: Predictor, earlier: Predictor?) throws -> GreedyAnswers? {
         let given = open.folder.givenPredictorFolder
-        guard predictor.isSelfTrained, Predictor.exists(in: given), try predictor.identity != earlier()?.identity else { return nil }
+        guard predictor.isSelfTrained, Predictor.exists(in: given), predictor.identity != earlier?.identity else { return nil }
         return answers(of: try Predictor(folder: given, cores: environment.cores))
     }
 
@@ -121,11 +121,14 @@ struct PredictorContest {
             open.note("the language model needs all the time, so no cheap model was tried; give it more --time")
         }
         try Task.checkCancellation()
-        var testSeconds = try await enterEarlier()
+        let earlier = try earlier()
+        var testSeconds = try await enter(earlier: earlier)
         if request.means != .encoder, let predictor = try best() {
             let tested = job.answered(.sealed).count
             testSeconds += try await seconds(of: answers(of: predictor), forRows: tested + job.answered(.heldOut).count)
-            if let given = try beforeSelfTraining(of: predictor) { testSeconds += try await seconds(of: given, forRows: tested) }
+            if let given = try beforeSelfTraining(of: predictor, earlier: earlier) {
+                testSeconds += try await seconds(of: given, forRows: tested)
+            }
         }
         let taken = open.watch.seconds - state.began + testSeconds
         open.record.contest?.testSeconds = testSeconds
@@ -192,8 +195,8 @@ struct PredictorContest {
     }
 
     /// Lets the continued result's predictor compete, and returns the seconds of its test.
-    private func enterEarlier() async throws -> Double {
-        guard let predictor = try earlier() else { return 0 }
+    private func enter(earlier predictor: Predictor?) async throws -> Double {
+        guard let predictor else { return 0 }
         let answers = answers(of: predictor)
         let began = open.watch.seconds
         let episodes = try await answers.episodes(on: try answers.problems(.heldOut, atMost: CountLimits.items))

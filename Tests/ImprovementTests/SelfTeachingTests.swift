@@ -48,10 +48,8 @@ struct SelfTeachingTests {
         let answers = GreedyAnswers(family: JobTask(job, verifier: TextVerifier()), policy: policy)
         let budget = FinalTest.Budget.time(Stopwatch(clock: TickingClock()), deadline: 1_000)
         var test = FinalTest(improved: answers, weightsHash: "", start: .last(answers) { note("base") }, budget: budget)
-        test.undoSelfTeaching = {
-            note("given")
-            return answers
-        }
+        test.givenAlone = answers
+        test.undoSelfTeaching = { note("given") }
         let measured = try await test.run(known: EvaluationCache())
         #expect(measured.givenAlone.count == 40 && measured.givenAlone.map(\.problem.id) == measured.after.map(\.problem.id))
         let order = events.withLock { $0 }

@@ -87,6 +87,13 @@ public struct CheckRequest: Sendable, Hashable, Codable {
     private func read(_ path: String, for reading: TaskReading, host: ProgramHost) async throws -> (
         task: OpenedTask, faults: [TaskFileError], job: String
     ) {
+        var reading = reading
+        reading.reportsJob = false
+        /// The findings state the job, so only the rest of its introduction is printed.
+        func summary(of task: OpenedTask) -> String {
+            for line in task.prepared?.introduction.dropFirst() ?? [] { host.environment.notify(line) }
+            return task.job.job.summary()
+        }
         var table: (faults: [TaskFileError], outline: String)?
         let opened = try await host.task(task, for: reading) {
             let verifier = try task.rowVerifier(programs: host)
@@ -100,7 +107,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             table = (faults: faults, outline: try outline(of: rows, usable: read.problems.count, for: reading, host: host))
             return OpenedTask(family: read, file: nil)
         }
-        guard let found = table else { return (opened, [], opened.job.job.summary()) }
+        guard let found = table else { return (opened, [], summary(of: opened)) }
         guard found.faults.isEmpty, needsSplitsOfJob(opened) else { return (opened, found.faults, found.outline) }
         do {
             let recognised = try await host.job(task, for: reading)
@@ -108,7 +115,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             host.environment.notify(
                 "note: \(path) has too few rows to be split by hash, and is checked as 'improve' splits it; for 'run' and 'eval' to "
                     + "split it so, add --kind \(job.header.kind.rawValue)")
-            return (recognised, [], job.summary())
+            return (recognised, [], summary(of: recognised))
         } catch let error where error is JobError || error is TaskFileError {
             return (opened, [], "It would refuse the file: \(error).")
         }
@@ -136,7 +143,8 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         do {
             let job = try JobOutline(of: rows, rows: usable, fields: task.fields, kind: kind, options: options)
             return "It would judge by verifier \(job.header.verifierName.shown), hold out about \(job.sizes.heldOut) rows for the gate and "
-                + "\(job.sizes.sealed) for the test, and learn from the others. \(job.columnSummary)"
+                + "\(job.sizes.sealed) for the test, and learn from the others; the split above is that of 'run' and 'eval'. "
+                + job.columnSummary
         } catch {
             return "It would refuse the file: \(error)."
         }

@@ -210,7 +210,8 @@ public struct TaskExamination: Sendable, Encodable {
         let omission = "a run leaves out \(counted(overlong, "row")) that cannot fit into the model's context"
         let rare: [String: Int] = (opened.rows as? JobTask).map { Self.countRareLabels(of: $0.job) } ?? [:]
         rareLabels = rare.isEmpty ? nil : rare
-        let added: [String?] = [Self.remark(onRare: rare), leavesOut ? omission : nil]
+        let rareName = (opened.rows as? JobTask)?.job.header.codec?.kind == .entities ? "entity type" : "label"
+        let added: [String?] = [Self.remark(onRare: rare, named: rareName), leavesOut ? omission : nil]
         remarks = task.remarks + added.compactMap(\.self)
         let longest = leavesOut ? nil : longestPrompt
         refusal = Self.refusal(task, faults: faults.count, solutions: solutions, longest: longest, contextLength: context)
@@ -244,12 +245,12 @@ public struct TaskExamination: Sendable, Encodable {
         return counts.filter { $0.value < fewRows && 5 * $0.value <= most }
     }
 
-    private static func remark(onRare counts: [String: Int]) -> String? {
+    private static func remark(onRare counts: [String: Int], named name: String) -> String? {
         guard !counts.isEmpty else { return nil }
         let rarest = counts.sorted { ($0.value, $0.key) < ($1.value, $1.key) }.prefix(fewAnswers)
         let list = rarest.map { "'\($0.key.shown)' (\($0.value))" }.joined(separator: ", ")
         let more = counts.count > rarest.count ? ", …" : ""
-        return "\(counted(counts.count, "label")) with fewer than \(fewRows) rows: \(list)\(more); check the spelling, or add rows"
+        return "\(counted(counts.count, name)) with fewer than \(fewRows) rows: \(list)\(more); check the spelling, or add rows"
     }
 
     private static func refusal(

@@ -13,14 +13,14 @@ extension JobMeasure {
 
     /// The same for the statistics of rows; the difference covers the first rows, which both lists have.
     package func measured(rows: [[Double]], improved: [[Double]]?) -> MeasuredValue {
-        func interval(_ range: Estimate) -> String { "[\(text(of: range.low)), \(text(of: range.high))]" }
+        func interval(_ range: Estimate) -> String { "[\(number(of: range.low)), \(number(of: range.high))]" }
         let found = estimate(of: rows)
         let after: [[Double]] = Array((improved ?? []).prefix(rows.count))
         let paired = after.isEmpty ? nil : comparison(of: after, with: Array(rows.prefix(after.count)))
         var result = MeasuredValue(
             key: key, name: name, text: text(of: found.value), value: found, difference: paired?.difference, pValue: paired?.pValue)
         result.intervalText = interval(found)
-        result.differenceText = result.difference.map { "\($0.value < 0 ? "" : "+")\(text(of: $0.value)) \(interval($0))" }
+        result.differenceText = result.difference.map { "\($0.value < 0 ? "" : "+")\(number(of: $0.value)) \(interval($0))" }
         return result
     }
 }

@@ -132,19 +132,24 @@ package struct JobCard: Sendable, VersionedFile {
 extension RunManifest {
     /// The run's limit on the tokens of a response; nil if its task decides.
     package func recordedMaximumTokens() throws -> Int? {
-        struct Recorded: Decodable { let maximumTokens: Int? }
-        let limit = try JSONDecoder().decode(Recorded.self, from: Data(settings.utf8)).maximumTokens ?? 0
+        let limit = try recordedDecoding().maximumTokens ?? 0
         return limit > 0 ? limit : nil
     }
 
     /// The run's `evaluation.frequencyPenalty`; nil if it had none.
     fileprivate func recordedFrequencyPenalty() throws -> Float? {
-        struct Recorded: Decodable {
-            struct Evaluation: Decodable { let frequencyPenalty: Float? }
-            let evaluation: Evaluation?
-        }
-        let penalty = try JSONDecoder().decode(Recorded.self, from: Data(settings.utf8)).evaluation?.frequencyPenalty ?? 0
+        let penalty = try recordedDecoding().evaluation?.frequencyPenalty ?? 0
         return penalty > 0 ? penalty : nil
+    }
+
+    private struct RecordedDecoding: Decodable {
+        struct Evaluation: Decodable { let frequencyPenalty: Float? }
+        let maximumTokens: Int?
+        let evaluation: Evaluation?
+    }
+
+    private func recordedDecoding() throws -> RecordedDecoding {
+        try JSONDecoder().decode(RecordedDecoding.self, from: Data(settings.utf8))
     }
 }
 

@@ -23,7 +23,7 @@ extension Job {
             switch header.kind {
             case .labels: "labels (\(header.labels.count) different ones)"
             case .shortAnswers: header.verifier == nil ? "short answers" : "texts"
-            case .objects: "JSON objects"
+            case .objects: header.codec?.kind == .entities ? "JSON objects that quote entities of the text" : "JSON objects"
             case .numbers: "numbers"
             case .math: "mathematics"
             case .choices: "multiple choice"

@@ -2,6 +2,7 @@ public import Autodidact
 public import Composition
 import Reports
 public import RunStore
+import Tensors
 import Texts
 
 /// The outcome of an export; its JSON is that of `autodidact export --json`.
@@ -35,6 +36,7 @@ public struct ExportSummary: Sendable, Encodable {
     /// The file of the notes.
     public internal(set) var notes: String?
     var notesSummary = ""
+    private let wasTestedAtFastest: Bool
     /// The file of the written problems.
     public internal(set) var problems: String?
     /// The number of its rows.
@@ -91,6 +93,7 @@ public struct ExportSummary: Sendable, Encodable {
         confinement = run?.manifest.confinement
         votedBy = run?.manifest.votedBy
         parentRun = run?.manifest.parentRun
+        wasTestedAtFastest = run.map { Precision(testedIn: $0.manifest) } == .fastest
     }
 
     private enum CodingKeys: String, CodingKey {
@@ -166,10 +169,14 @@ public struct ExportSummary: Sendable, Encodable {
 
     private var usageLines: [String?] {
         guard let usage else { return [] }
+        let limit = "at most \(usage.maximumTokens) tokens with the stop token"
         let sampling = usage.temperature.map { "temperature \($0)" } ?? "greedy decoding"
         let stops = usage.stopTokens.isEmpty ? "" : ", stops at " + usage.stopTokens.map(\.shown).joined(separator: " or ")
         return [
-            "as in the run: conversation format \(usage.conversation), \(sampling), at most \(usage.maximumTokens) tokens\(stops)",
+            "as in the run: conversation format \(usage.conversation), \(sampling), \(limit)\(stops)",
+            model != nil && wasTestedAtFastest
+                ? "note: the run was tested at precision fastest; the merged model answers at exact, which can change a few responses"
+                : nil,
             usage.templateFault.map { "note: no exported chat template writes the format \(usage.conversation) as the run did: \($0)" },
             instructionInTemplate.map {
                 $0

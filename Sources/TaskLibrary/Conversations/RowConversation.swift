@@ -236,7 +236,7 @@ extension RowConversation {
             let type = part[["type"]]?.anything ?? ""
             switch type {
             case "tool_call": calls += try Self.calls(part[["value"]] ?? part, field: field)
-            case "reasoning", "thinking": remarks.insert(.unread("\(field).content.\(type)"))
+            case "reasoning", "thinking": remarks.insert(.unreadPart(type: type, field: field))
             default: texts.append(part)
             }
         }

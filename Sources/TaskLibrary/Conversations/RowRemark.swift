@@ -9,6 +9,8 @@ enum RowRemark: Sendable, Hashable, Comparable {
     case specialTokens
     /// It has a field that a model might be expected to see, and that is not read.
     case unread(String)
+    /// The content of a message has a part of a type that is not read.
+    case unreadPart(type: String, field: String)
     /// Its last answer has the weight 0.
     case unweighted
     /// Its answer calls tools.
@@ -29,6 +31,8 @@ enum RowRemark: Sendable, Hashable, Comparable {
         case .templated: "a chat template was applied already; it is removed, and the model's own format writes the messages"
         case .specialTokens: "a message spells a special token such as <|im_end|>, which the model gets as plain text; remove it"
         case .unread(let field): "field '\(field.shown)' is not shown to the model; if it should be, put its text into a message"
+        case .unreadPart(let type, let field):
+            "a message in '\(field.shown)' has a part of type '\(type)', which is not shown to the model; if it should be, make it text"
         case .unweighted: "the last answer has the weight 0, so the row ends at the last answer that has a weight"
         case .calls: "the answer is a tool call, which is compared by name and by the values of its arguments"
         case .preferredCalls: "a response has a tool call, which is learned together with its words"

@@ -44,10 +44,12 @@ package struct JobMeasure: Sendable {
     package var isHigherBetter: Bool { scale == .points || scale == .correlation }
 
     /// A value or a difference as the field prints it: `61.3` for an F-score, `0.842` for a correlation.
-    package func text(of value: Double) -> String {
+    package func text(of value: Double) -> String { number(of: value) + (scale == .faults ? " %" : "") }
+
+    /// The same without a unit, as in an interval.
+    package func number(of value: Double) -> String {
         switch scale {
-        case .points: String(format: "%.1f", 100 * value)
-        case .faults: String(format: "%.1f", 100 * value) + " %"
+        case .points, .faults: String(format: "%.1f", 100 * value)
         case .correlation, .distance: String(format: "%.3f", value)
         }
     }
