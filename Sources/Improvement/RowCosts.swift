@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import Foundation
 import TaskLibrary
 import Texts
 
@@ -15,6 +16,8 @@ struct RowCosts: Sendable, Hashable {
     private(set) var sample: Double
     /// The mean length of a row without the shared prefix.
     let tokens: Double
+    /// The run of an SQL query that a search tries; 0 for other jobs.
+    var query = 0.0
 
     /// The costs if a forward pass over a row takes `seconds`, and rows have these mean lengths without their shared prefix.
     init(forward seconds: Double, promptTokens: Double, responseTokens: Double, limit: Int, space: ResponseSpace) {
@@ -73,6 +76,13 @@ struct RowCosts: Sendable, Hashable {
                 context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
         }
         try await self.init(timing: policy, on: all, limit: limit, space: task.responseSpace, clock: clock)
+        guard let database = task.job.header.database, task.job.header.verifier == nil else { return }
+        let solved = train.lazy.filter { !task.knownTurns(for: $0).isEmpty }.prefix(8)
+        let watch = Stopwatch(clock: clock)
+        for problem in solved { _ = await task.verifier.verdict(on: task.knownTurns(for: problem)[0], for: problem) }
+        // An edited query may scan the tables that a given one reads by an index, at about 100 MB a second.
+        let bytes = try FileManager.default.attributesOfItem(atPath: database.path)[.size] as? Int ?? 0
+        query = max(watch.seconds / Double(max(1, solved.count)), Double(bytes) / 1e8)
     }
 
     /// Times a forward pass of the policy over some of the sequences.

@@ -3,6 +3,7 @@ import Backends
 import Composition
 import Foundation
 import LanguageModel
+import Predictors
 import Reports
 import Systems
 import TaskLibrary
@@ -73,6 +74,8 @@ struct StagePlanner: Sendable {
 
     /// Whether rows are played as episodes in a harness.
     var isPlayed = false
+    /// Whether a program can search for the responses that have a row's result.
+    var isSearchable = false
     /// The training rows with a response that the continued result already had.
     var rehearsed = 0
     /// The responses of training rows beyond their first, such as further references of a text.
@@ -92,8 +95,7 @@ struct StagePlanner: Sendable {
     static let testShare = 0.11, gateShare = 0.07
     /// The held-out rows on which confidence is calibrated, if the time allows.
     static let calibrationRows = 300
-    /// The fewest rows without a response that are worth a stage of self-teaching.
-    static let fewestUnanswered = 16
+    static let fewestUnanswered = PredictorSearch.fewestUnanswered
     /// The fewest optimiser steps that are worth a stage.
     private static let fewestSteps = 20.0
 
@@ -157,7 +159,7 @@ struct StagePlanner: Sendable {
             // Exact matches must not overrule the primary measure.
             plan.settings["gate.greedyLevel"] = "0"
             // A tie speaks for the user's answers, but self-teaching has to gain, or it would never end.
-            let teachesItself = [OnlineRFT.card.slug, PseudoLabels.card.slug, GRPO.card.slug].contains(plan.recipe)
+            let teachesItself = [HardEM.card, OnlineRFT.card, PseudoLabels.card, GRPO.card].contains { $0.slug == plan.recipe }
             if teachesItself { plan.settings["gate.minimumImprovement"] = "0.0001" }
         }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
@@ -243,13 +245,14 @@ struct StagePlanner: Sendable {
         if given > 0 && runs(of: SFT.self).isEmpty && !runs(of: SelfInstruct.self).contains(where: \.isPromoted) {
             // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
             let rows = unsolved >= Self.fewestUnanswered || labels ? 3 * Double(given) : 1.5 * Double(fineTuningSteps * defaults.batch)
-            let needed = min(1, max(0.35, rows * costs.training / max(seconds, 1e-9)))
+            let needed = min(1, max(searches ? 0.25 : 0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
             return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || labels ? needed : 1)
         }
         if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
         // A stage that is killed starts again, so none that lacks checkpoints is longer than this.
         let share = min(1, max(900, limit / 3) / max(seconds, 1e-9))
+        if searches && runs(of: HardEM.self).isEmpty { return (solutionSearch(seconds: share * seconds), share) }
         if practises && pays(OnlineRFT.self)
             && (!labels || runs(of: OnlineRFT.self).count <= runs(of: PseudoLabels.self).count || !pays(PseudoLabels.self))
         {
@@ -268,12 +271,13 @@ struct StagePlanner: Sendable {
 
     /// Six passes over the given answers, but enough steps for few rows, within 25 passes.
     ///
-    /// Free text is soon learned by heart, and gets three passes, or up to six.
+    /// Free text is soon learned by heart, and gets three passes, or up to six. If a search follows, its solutions teach more than
+    /// further passes.
     private var fineTuningSteps: Int {
         let perPass = Double(given + alternatives) / Double(defaults.batch)
         let usual: Double = (kind == .text ? 3 : 6) * perPass
         let most: Double = (kind == .text ? 6 : 25) * perPass
-        return max(1, Int(min(max(usual, min(150, most)), Double(CountLimits.items))))
+        return max(1, Int(min(max(usual, min(searches ? 40 : 150, most)), Double(CountLimits.items))))
     }
 
     private func fineTuning(rate factor: Double = 1) -> StagePlan {
@@ -326,6 +330,28 @@ struct StagePlanner: Sendable {
     /// The rows of one batch of a self-teaching stage: so few that the stage has at least twenty batches.
     private func batch(within range: ClosedRange<Int>, seconds: Double, perRow: Double) -> Int {
         max(range.lowerBound, Int(min(Double(range.upperBound), seconds / 20 / perRow)))
+    }
+
+    /// Whether solutions are searched for; improvements that were stored before stages were chosen by validation resume without.
+    ///
+    /// With fewer results, the stage would mostly repeat the given answers.
+    private var searches: Bool { isSearchable && choosesByValidation && unsolved >= max(Self.fewestUnanswered, given / 4) }
+
+    /// Up to eight passes over all training rows, of which the search for queries may take about a quarter of the time.
+    private func solutionSearch(seconds: Double) -> StagePlan {
+        let rows = batch(within: 8...64, seconds: seconds, perRow: costs.answer + costs.training)
+        let searched: Double = min(Double(unsolved), seconds / costs.training)
+        let affordable: Double = min(2_000, 0.25 * seconds / max(1e-9, searched * costs.query))
+        // So few would not get past the commonest forms, which the model samples anyway.
+        let tries: Int = affordable < 8 ? 0 : Int(affordable)
+        return StagePlan(
+            recipe: HardEM.card.slug, source: "solutions that it finds for the results",
+            settings: [
+                "recipe.steps": "\(min(CountLimits.repetitions, max(4, 8 * (given + unsolved) / rows)))",
+                "recipe.problemsPerStep": "\(rows)",
+                "recipe.tries": "\(tries)", "recipe.sequencesPerStep": "\(defaults.batch)",
+                "recipe.learningRate": rate(continues ? 1 : 1.5),
+            ])
     }
 
     private func rejectionSampling(seconds: Double) -> StagePlan {
@@ -382,6 +408,8 @@ extension StagePlanner {
             heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
             isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions || job.header.harness != nil,
             defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil,
+            isSearchable: job.header.harness == nil && job.header.verifier == nil
+                && (job.header.kind == .calculations || job.header.kind == .queries && given > 0),
             rehearsed: train.count { $0.response != nil && $0.isOld == true },
             alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) })
     }

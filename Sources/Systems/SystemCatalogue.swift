@@ -11,7 +11,7 @@ public enum SystemCatalogue {
     private static let baselines = [
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
         SystemEntry(SFT.self), SystemEntry(OnlineRFT.self), SystemEntry(PseudoLabels.self), SystemEntry(Teacher.self),
-        SystemEntry(PromptNotes.self), SystemEntry(TrainedJudge.self), SystemEntry(SelfInstruct.self),
+        SystemEntry(PromptNotes.self), SystemEntry(TrainedJudge.self), SystemEntry(SelfInstruct.self), SystemEntry(HardEM.self),
     ]
 
     private static let selfTraining = [

@@ -207,6 +207,25 @@ struct StagePlannerTests {
         #expect(try recipes(of: planner(.preferences, given: 500), promotions: promotions) == ["sft", "dpo"])
     }
 
+    @Test("a search for solutions follows a short stage of given answers, and runs fewer queries on a slow database")
+    func search() throws {
+        var planner = planner(.queries, given: 100, unsolved: 400)
+        planner.isSearchable = true
+        #expect(try recipes(of: planner, promotions: [true, true]) == ["sft", "online-rft"], "an old improvement keeps its plan")
+        planner.choosesByValidation = true
+        #expect(try recipes(of: planner, promotions: [true, true, false]) == ["sft", "hard-em", "online-rft"])
+        #expect(try planner.next(after: [], left: 1_200, gateSpent: 0).get().settings["recipe.steps"] == "75")
+
+        var results = self.planner(.calculations, given: 0, unsolved: 400)
+        results.isSearchable = true
+        results.choosesByValidation = true
+        let tries: [String?] = try [0.0001, 1].map { seconds in
+            results.costs.query = seconds
+            return try results.next(after: [], left: 1_200, gateSpent: 0).get().settings["recipe.tries"]
+        }
+        #expect(tries == ["2000", "0"])
+    }
+
     @Test("questions are written for few queries if the time allows, and the given answers alone are learned if that is refused")
     func writing() throws {
         var few = planner(.queries, given: 80, isAdapted: true)

@@ -58,6 +58,9 @@ extension SystemGuide {
                 "accuracy", "a better model", page: "guides/improve", start: improve, recommended: ["sft", "pseudo-labels"],
                 others: ["list", "self-reinforce", "cream"], note: "improve needs 40 rows with an answer."),
             Goal(
+                "solutions", "calculations or queries for rows with only a result", page: "guides/methods", start: improve,
+                recommended: ["hard-em", "online-rft"]),
+            Goal(
                 "labels", "to label only the rows that matter", page: "guides/improve", start: "improve rows.csv --ask 400 --time 20m",
                 recommended: ["aspl"], note: "With an encoder it beat random labels on BANKING77; with the model's own guesses it lost."),
             Goal(

@@ -56,15 +56,8 @@ struct BackwardWriter: Sendable {
 
     /// Of each group of drafts, the one after which the policy finds the group's solution likeliest; nil for an empty group.
     private func likeliest(of drafts_P: [[WrittenProblem]], toGive solutions: [String]) async throws -> [WrittenProblem?] {
-        let policy = writer.workshop.policy
-        let sequences_P = try zip(drafts_P, solutions).map { drafts, solution in
-            let all = try drafts.map {
-                ScoredSequence(context: try policy.prompt(asking: $0.question), targets: try policy.turn(saying: solution, to: $0.question))
-            }
-            // A single draft needs no score, and an answer that does not fit is left out of training anyway.
-            return all.count > 1 && all.allSatisfy { $0.context.count + $0.targets.count <= policy.contextLength } ? all : []
-        }
-        let logprobs_P = try await sequences_P.mapTogether { try await writer.workshop.logprobs(of: $0).map(\.sum) }
+        let groups_P = zip(drafts_P, solutions).map { drafts, solution in drafts.map { (question: $0.question, response: solution) } }
+        let logprobs_P = try await writer.workshop.logprobs(ofResponses: groups_P)
         return zip(drafts_P, logprobs_P).map { drafts, logprobs in zip(drafts, logprobs).max { $0.1 < $1.1 }?.0 ?? drafts.first }
     }
 

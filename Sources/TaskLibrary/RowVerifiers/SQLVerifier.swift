@@ -235,7 +235,8 @@ enum QueryComparison {
         return true
     }
 
-    private static func key(_ row: [QueryValue]) -> [String] { row.map(key) }
+    /// The texts that equal rows share.
+    static func key(_ row: [QueryValue]) -> [String] { row.map(key) }
 
     /// A text that equal values share: a whole number equals itself in floating point, no number equals a text, NULL equals NULL.
     ///

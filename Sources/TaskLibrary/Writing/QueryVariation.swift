@@ -10,7 +10,8 @@ import Texts
 package actor QueryVariation {
     /// The most values of a column, and rows of a query, that are read.
     private static let mostValues = 1_000
-    private static let opposites = ["max": "min", "min": "max", "asc": "desc", "desc": "asc", ">": "<", "<": ">"]
+    /// The opposite of each superlative and comparison.
+    static let opposites = ["max": "min", "min": "max", "asc": "desc", "desc": "asc", ">": "<", "<": ">"]
 
     private let runner: any QueryRunner
     private let given: [QueryReference]
@@ -82,12 +83,7 @@ package actor QueryVariation {
     /// The texts that a query of one column returns; empty for any other query, and for one that does not run.
     private func texts(of reference: QueryReference) async -> [String] {
         if let known = results[reference] { return known }
-        var texts: [String] = []
-        if case .result(let result) = await runner.outcome(of: reference.query, on: reference.setup, mostRows: Self.mostValues),
-            result.columns == 1
-        {
-            texts = result.rows.compactMap { if case .text(let text) = $0[0] { text } else { nil } }
-        }
+        let texts = await runner.texts(of: reference.query, on: reference.setup, mostRows: Self.mostValues) ?? []
         results[reference] = texts
         return texts
     }
