@@ -10,6 +10,7 @@ import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
+from statistics import fmean
 from typing import Any
 
 import numpy as np
@@ -17,11 +18,18 @@ import numpy as np
 from .arms import AGENT, ALL, GIVEN, SETTINGS, TAUGHT
 from .jobs import JOBS, Row
 from .measurement import Measurement
+from .picture import Bars, picture
 from .record import OURS, Entry
 from .scoring import interval, value
 from .serving import served
 
 EPISODES_AT_ONCE = 16
+# The settings in the README's picture, with their captions.
+PICTURED = {
+    "sums": ("Word problems", "60 equations given"),
+    "geography": ("Questions in SQL", "100 queries given"),
+    "banking": ("77 kinds of request", "10 labels of each given"),
+}
 HEADER = """| setting | measure | n | given answers | self-teaching | all answers | gain, 95 % interval | gain by seed | gap closed |
 |---|---|--:|--:|--:|--:|---|---|--:|"""
 
@@ -65,9 +73,13 @@ def measurement(setting: str, arm: str, seed: int, options: argparse.Namespace) 
     return ArmMeasurement(setting, arm, seed, options)
 
 
+def paired_seeds(entries: dict[tuple[str, int], Entry]) -> list[int]:
+    return sorted(seed for arm, seed in entries if arm == GIVEN and (TAUGHT, seed) in entries)
+
+
 def table_line(setting: str, entries: dict[tuple[str, int], Entry]) -> str:
     """The means over the seeds that have both arms; the interval resamples test rows, and keeps the seeds fixed."""
-    seeds = sorted(seed for arm, seed in entries if arm == GIVEN and (TAUGHT, seed) in entries)
+    seeds = paired_seeds(entries)
     if not seeds:
         return f"| `{setting}` | not measured | | | | | | | |"
     measure = next(iter(entries[GIVEN, seeds[0]].statistics))
@@ -90,10 +102,29 @@ def table_line(setting: str, entries: dict[tuple[str, int], Entry]) -> str:
     return "| " + " | ".join(cells) + " |"
 
 
-def table(measurements: dict[tuple[str, str, int], Measurement]) -> str:
-    """The Markdown table of the runs of each setting, arm and seed."""
+def recorded(measurements: dict[tuple[str, str, int], Measurement]) -> dict[str, dict[tuple[str, int], Entry]]:
+    """The finished runs of each setting, by arm and seed."""
     settings: dict[str, dict[tuple[str, int], Entry]] = {setting: {} for setting, _, _ in measurements}
     for (setting, arm, seed), each in measurements.items():
         if entry := each.sides().get(OURS):
             settings[setting][arm, seed] = entry
-    return "\n".join([HEADER, *(table_line(setting, entries) for setting, entries in settings.items())])
+    return settings
+
+
+def table(measurements: dict[tuple[str, str, int], Measurement]) -> str:
+    """The Markdown table of the runs of each setting, arm and seed."""
+    return "\n".join([HEADER, *(table_line(setting, entries) for setting, entries in recorded(measurements).items())])
+
+
+def drawing(measurements: dict[tuple[str, str, int], Measurement]) -> str:
+    """The picture of the mean accuracies in the table, for those of its settings that have all arms."""
+    settings = recorded(measurements)
+    groups = []
+    for setting, (title, subtitle) in PICTURED.items():
+        entries = settings.get(setting, {})
+        seeds = paired_seeds(entries)
+        if seeds and (ALL, 1) in entries:
+            accuracy = {key: value("accuracy", entry.statistics["accuracy"]) for key, entry in entries.items()}
+            given, taught = (fmean(accuracy[arm, seed] for seed in seeds) for arm in (GIVEN, TAUGHT))
+            groups.append(Bars(title, subtitle, (given, taught, accuracy[ALL, 1])))
+    return picture(groups)

@@ -200,6 +200,8 @@ struct StagePlanner: Sendable {
 
     /// Two rows or 160 tokens, and at most half a batch if labels are continued.
     private var smallestBatch: Int {
+        // Each batch computes the schema anew, and that time is better spent on the queries that a search finds.
+        if searches && kind == .queries { return defaults.batch }
         var batch = continues && kind == .labels ? defaults.batch / 2 : defaults.batch
         // Improvements that were stored before stages were chosen by validation resume with their batches.
         while choosesByValidation, batch > 2, Double(batch / 2) * costs.tokens >= 160 { batch /= 2 }
@@ -245,7 +247,7 @@ struct StagePlanner: Sendable {
         if given > 0 && runs(of: SFT.self).isEmpty && !runs(of: SelfInstruct.self).contains(where: \.isPromoted) {
             // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
             let rows = unsolved >= Self.fewestUnanswered || labels ? 3 * Double(given) : 1.5 * Double(fineTuningSteps * defaults.batch)
-            let needed = min(1, max(searches ? 0.25 : 0.35, rows * costs.training / max(seconds, 1e-9)))
+            let needed = min(1, max(searches ? 0.2 : 0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
             return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || labels ? needed : 1)
         }

@@ -13,6 +13,8 @@ struct QueryLibrary: Sendable {
     /// The semicolon with which most given queries end, or nothing.
     private let ending: String
     private var templates: [QueryTemplate] = []
+    /// The number of templates at the beginning that are those of given queries.
+    private var givenCount = 0
     private var listed: Set<QueryTemplate> = []
     private var edited: Set<QueryTemplate> = []
     /// The templates that may be nested in others, with the texts that their given queries return.
@@ -41,7 +43,9 @@ struct QueryLibrary: Sendable {
             if let texts = await runner.texts(of: query, on: setup, mostRows: 100) { parts.append((template, texts)) }
         }
         let originals: [QueryTemplate] = ranked.map(\.template)
-        list(originals + edits(of: originals.prefix(Self.commonest.edited)), upTo: Self.mostTemplates.given)
+        list(originals, upTo: Self.mostTemplates.given)
+        givenCount = templates.count
+        list(edits(of: originals.prefix(Self.commonest.edited)), upTo: Self.mostTemplates.given)
     }
 
     /// Adds a query that was found to be right, and its edits.
@@ -50,8 +54,10 @@ struct QueryLibrary: Sendable {
         if !edited.contains(template) { list([template] + edits(of: [template]), upTo: Self.mostTemplates.all) }
     }
 
-    /// The templates filled with the question's values; a query that ignores one of them could only be right by accident.
-    func queries(for question: String) -> some Sequence<String> {
+    /// The given templates, or else all others, filled with the question's values.
+    ///
+    /// A query that ignores one of these values could only be right by accident, and is left out.
+    func queries(for question: String, areGiven: Bool) -> some Sequence<String> {
         let mentions = index.mentions(in: question)
         let numbers = writtenNumbers(in: question).uniqued()
         let neededTexts = mentions.filter { !incidental.contains($0.text.lowercased()) }
@@ -66,7 +72,7 @@ struct QueryLibrary: Sendable {
             return neededTexts.allSatisfy { mention in values.contains(mention.text) || used.contains(where: mention.range.overlaps) }
                 && neededNumbers.allSatisfy { number in values.contains { $0.contains(number) } }
         }
-        return templates.lazy.flatMap { template -> [String] in
+        return (areGiven ? templates[..<givenCount] : templates[givenCount...]).lazy.flatMap { template -> [String] in
             var fillings: [[String]] = [[]]
             for slot in template.slots {
                 let values = choices(for: slot)

@@ -43,15 +43,18 @@ actor QuerySearch: SolutionSearch {
         if outcomes.count > Self.limits.outcomes { outcomes = [:] }
         var found: [String] = []
         var left = tries
-        for query in library.queries(for: problem.question.lastMessage) {
-            if outcomes[query] == nil {
-                try Task.checkCancellation()
-                if left == 0 { break }
-                left -= 1
-                outcomes[query] = await outcome(of: query)
+        // If a given form is right, the right edits are mostly its equivalents, and scoring them would take a third of the training's time.
+        for areGiven in [true, false] where found.isEmpty {
+            for query in library.queries(for: problem.question.lastMessage, areGiven: areGiven) {
+                if outcomes[query] == nil {
+                    try Task.checkCancellation()
+                    if left == 0 { break }
+                    left -= 1
+                    outcomes[query] = await outcome(of: query)
+                }
+                if outcomes[query] == expected && !found.contains(query) { found.append(query) }
+                if found.count == most { break }
             }
-            if outcomes[query] == expected && !found.contains(query) { found.append(query) }
-            if found.count == most { break }
         }
         return found
     }
