@@ -148,6 +148,14 @@ struct ErrorAnalysis {
         }
     }
 
+    /// The expected and the answered side of an error in one label or entity type.
+    static func confusion(of name: String, _ expected: [String: [Range<Int>]], _ answered: [String: [Range<Int>]]) -> [String] {
+        guard let spans = expected[name] else { return ["no \(name)", name] }
+        let missed = spans.filter { answered[name]?.contains($0) != true }
+        let other = answered.filter { $0.value.contains(where: missed.contains) }.keys.min()
+        return [name, other ?? (answered[name] == nil ? "no \(name)" : "other spans")]
+    }
+
     private func partsAndConfusions() -> ([ImprovementResult.Part], [ImprovementResult.Confusion]) {
         var (parts, confusions) = ([String: (n: Int, right: Int)](), [[String]: Int]())
         func count(_ part: String?, isRight: Bool, confusion: @autoclosure () -> [String]) {
@@ -182,8 +190,7 @@ struct ErrorAnalysis {
                 guard let row = job.row(of: episode.problem), let expected = items(of: row.shownAnswer, in: row) else { continue }
                 let answered = isRight ? expected : items(of: episode.response, in: row) ?? [:]
                 for name in Set(expected.keys).union(answered.keys) {
-                    let error = answered[name] == nil ? "is missing" : expected[name] == nil ? "should be absent" : "other spans"
-                    count(name, isRight: expected[name] == answered[name], confusion: [name, error])
+                    count(name, isRight: expected[name] == answered[name], confusion: Self.confusion(of: name, expected, answered))
                 }
             } else if [.queries, .programs].contains(kind) {
                 let feedback = episode.verdict.feedback.split(separator: ":").prefix(2).joined(separator: ":")

@@ -67,7 +67,7 @@ package struct PreparedJob: Sendable {
         if job.header.kind == .programs && request.harness == nil && job.rows.allSatisfy({ $0.response == nil }) {
             notes.append("no row has a solution, so there is no baseline to compare with but the base model")
         }
-        contradictions = reader.contradictions.prefix(20).map { row, earlier in
+        contradictions = reader.contradictions.uniqued(on: \.row.prompt).prefix(20).map { row, earlier in
             ImprovementResult.Row(
                 place: "\(row.file ?? files.rows):\(row.line)", prompt: row.prompt, given: row.shownAnswer, answered: earlier.shownAnswer,
                 remark: "line \(earlier.line) asks the same and gives the other answer")

@@ -236,7 +236,7 @@ extension ExportSummary {
 
         /// Lines for the user: the files, then the episodes that were left out.
         func lines(of runID: String) -> [String] {
-            let file = "episodes of run \(runID) as \(form.inWords): \(episodes) (\(count.rows) rows)"
+            let file = "episodes of run \(runID) as \(form.inWords): \(episodes) (\(counted(count.rows, "row")))"
             let left: [(Int, String)] = [
                 (count.unscorable, "unscorable"), (count.heldOut, "on held-out or sealed problems"),
                 (count.cutOff, "right but cut off"), (count.mixed, "right after a turn that was not"),

@@ -222,7 +222,12 @@ extension RunCard {
             "These weights were learned from preferences that a user gave, a file with SHA-256 \(Markdown.code($0.contentHash))."
         }
         let isSupervised = episodes == 0 && manifest.recipe == "sft"
-        let given = preferred ?? (isSupervised ? "These weights were learned from the answers that the task gives." : nil)
+        var given = preferred ?? (isSupervised ? "These weights were learned from the answers that the task gives." : nil)
+        if manifest.recipe == "hard-em" {
+            given =
+                "These weights were learned from the task's given answers, if any, and from solutions that a search or the model found. "
+                + "Only their results were checked, so some may be right by accident."
+        }
         let learned =
             records.isEmpty
             ? (manifest.parentRun == nil ? "No episode was learned from." : "This run added nothing to what its parent run had learned.")

@@ -235,7 +235,7 @@ extension ImprovementResult {
                 rows: scores.map { cells(of: $0) })
             tag("p", class: "legend") { Markup(text: basis) }
             tag("h3") { "The rows" }
-            ([job] + notes).map { note in tag("p", class: "feedback") { Markup(text: note) } }
+            ([PlainWords.sentence(job)] + notes).map { note in tag("p", class: "feedback") { Markup(text: note) } }
             if let calibrationError {
                 tag("p", class: "feedback") {
                     "On the test rows, apply's confidence is off by \(Figures.fixed(100 * calibrationError, 1)) points on average."
