@@ -17,7 +17,7 @@ extension Trainer {
     /// - Parameter isSeparable: Whether a sequence's slopes depend on its own logprobs only. If not, `evaluate` gets all at once.
     /// - Returns: The logprobs of all targets.
     package func accumulateSharingPrefixes(_ sequences: [ScoringSequence], isSeparable: Bool, evaluate: SlopesOfSome) -> [[Float]] {
-        let parts = parts(of: sequences)
+        let parts = trees(of: sequences)
         let slopes = parts.count > 1 && !isSeparable ? evaluate(Array(sequences.indices), logprobs(sequences, as: nil)) : nil
         let results = Mutex(sequences.map { _ in [Float]() }), work = WorkBoard.current?.underWay
         prepare(forBackward: true)
@@ -39,6 +39,28 @@ extension Trainer {
             }
         }
         return results.withLock { $0 }
+    }
+
+    /// Places of sequences that go through the model as one prefix tree, whose activations are within the limit.
+    func trees(of sequences: [ScoringSequence]) -> [[Int]] {
+        let tokens_N: [[Int32]] = sequences.map { $0.context + $0.targets }
+        var trees: [[Int]] = []
+        var load = 0
+        // In lexicographic order a sequence shares its longest prefix with its predecessor.
+        for place in sequences.indices.sorted(by: { tokens_N[$0].lexicographicallyPrecedes(tokens_N[$1]) }) {
+            let tokens = tokens_N[place]
+            let shared: Int = trees.last?.last.map { tokens_N[$0].commonPrefixCount(with: tokens) } ?? 0
+            // Attention's backward pass holds gradients for the whole path of each sequence, so none is free.
+            let added = max(tokens.count - shared, tokens.count / 16)
+            if trees.isEmpty || load + added > tokenLimit {
+                trees.append([place])
+                load = tokens.count
+            } else {
+                trees[trees.count - 1].append(place)
+                load += added
+            }
+        }
+        return trees.map { $0.sorted() }
     }
 
     private func forwardSharingPrefixes(_ tape: Tape, _ sequences: [ScoringSequence]) -> Tensor {

@@ -123,12 +123,12 @@ extension Trainer {
         return logprobs
     }
 
-    private var tokenLimit: Int { activationLimit / (transformer.architecture.activationsPerToken + 1) }
+    var tokenLimit: Int { activationLimit / (transformer.architecture.activationsPerToken + 1) }
 
     private func passesLimit(_ sequences: [ScoringSequence]) -> Bool { sequences.reduce(0) { $0 + $1.count } > tokenLimit }
 
     /// Places of sequences that go through the model together, their activations within the limit.
-    func parts(of sequences: [ScoringSequence]) -> [[Int]] {
+    private func parts(of sequences: [ScoringSequence]) -> [[Int]] {
         Self.groups(Array(sequences.indices), tokens: tokenLimit, count: { sequences[$0].count })
     }
 

@@ -60,6 +60,16 @@ struct SharedPrefixTests {
         #expect(zip(one, parts).allSatisfy { abs($0 - $1) <= 1e-4 * largest })
     }
 
+    @Test("a shared prefix counts once towards the limit of activations")
+    func trees() {
+        let transformer = ToyTransformer.make()
+        let trainer = Trainer(transformer, activationLimit: 30 * (transformer.architecture.activationsPerToken + 1))
+        let batch: [ScoringSequence] = [(1, 1), (2, 1), (1, 2), (1, 3), (1, 4)].map { (prefix: Int32, own: Int32) in
+            ScoringSequence(context: Array(repeating: prefix, count: 15), targets: Array(repeating: own, count: 5))
+        }
+        #expect(trainer.trees(of: batch) == [[0, 2, 3], [4], [1]])
+    }
+
     @Test("prompts with a common beginning are continued as each is alone", arguments: ToyFamily.allCases)
     func sampling(family: ToyFamily) {
         let sampler = Sampler(ToyTransformer.make(family: family), cores: Cores(2)), rule = DrawRule(temperature: 1, topK: 0, topP: 1)
