@@ -38,7 +38,8 @@ class ArmMeasurement(Measurement):
     """One run of `improve` on the rows of an arm."""
 
     def __init__(self, setting: str, arm: str, seed: int, options: argparse.Namespace) -> None:
-        name = f"{setting}-{arm}-{seed}" + ("-validation" if options.validation else "")
+        self.changes: list[str] = sorted(options.set) if arm == TAUGHT else []
+        name = "-".join([setting, arm, str(seed), *(["validation"] if options.validation else []), *self.changes])
         tasks = options.work / name / "rows"
         SETTINGS[setting].write(arm, seed, options.tasks, tasks, options.validation)
         job = replace(SETTINGS[setting].job, minutes=options.minutes)
@@ -47,7 +48,9 @@ class ArmMeasurement(Measurement):
         self.agent = [sys.executable, str(AGENT / "agent.py"), str(job.database(tasks))]
 
     def arguments(self) -> list[str]:
-        return super().arguments() + ["--seed", str(self.seed)] + (["--agent", shlex.join(self.agent)] if self.job.kind == "goals" else [])
+        agent = ["--agent", shlex.join(self.agent)] if self.job.kind == "goals" else []
+        changes = ["--set", *self.changes] if self.changes else []
+        return [*super().arguments(), "--seed", str(self.seed), *agent, *changes]
 
     def responses(self, model: str) -> list[str]:
         """An agent's responses are its last words when it uses the served model."""

@@ -190,7 +190,9 @@ final class OpenImprovement {
             let measure = JobMeasure.primary(for: record.header)
         {
             stage.measureText = "\(measure.name) \(measure.text(of: before.value)) → \(measure.text(of: after.value))"
+            stage.measured = ImprovementResult.Stage.Measured(before: before.value, after: after.value)
         }
+        if let found = generation.metrics[Workshop.completedMetric], found > 0 { stage.foundResponses = Int(found) }
         if plan.ceilings != nil {
             stage.hasFinalist = generation.candidateHash != summary.before.weightsHash
             stage.isCut = request.settings.contains { $0.hasPrefix("recipe.stopAfter=") }
@@ -209,6 +211,7 @@ final class OpenImprovement {
             : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) on \(rows)"
                 + (stage.isPromoted ? "" : " (\(PlainWords.sentence(generation.decision.reason)))")
         environment.notify("Stage \(record.stages.count) \(outcome)")
+        if let found = stage.foundResponses { environment.notify("It found responses for \(counted(found, "row")).") }
     }
 
     // MARK: The result

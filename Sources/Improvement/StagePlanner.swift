@@ -3,7 +3,6 @@ import Backends
 import Composition
 import Foundation
 import LanguageModel
-import Predictors
 import Reports
 import Systems
 import TaskLibrary
@@ -76,6 +75,8 @@ struct StagePlanner: Sendable {
     var isPlayed = false
     /// Whether a program can search for the responses that have a row's result.
     var isSearchable = false
+    /// Whether the given answers are free text that restates much of its prompt.
+    var restatesPrompts = false
     /// The training rows with a response that the continued result already had.
     var rehearsed = 0
     /// The responses of training rows beyond their first, such as further references of a text.
@@ -95,7 +96,7 @@ struct StagePlanner: Sendable {
     static let testShare = 0.11, gateShare = 0.07
     /// The held-out rows on which confidence is calibrated, if the time allows.
     static let calibrationRows = 300
-    static let fewestUnanswered = PredictorSearch.fewestUnanswered
+    static let fewestUnanswered = Job.fewestIncomplete(besides: 0)
     /// The fewest optimiser steps that are worth a stage.
     private static let fewestSteps = 20.0
 
@@ -112,11 +113,15 @@ struct StagePlanner: Sendable {
         return max((gate + test) / 0.2, spent + training + gate + test + Self.overhead)
     }
 
-    /// The seconds of the first gate's first look, which no budget can shorten.
-    private var firstGateSeconds: Double { 16 * (costs.answer + costs.sample + 2 * costs.baseAnswer) }
+    /// The seconds of the first gate's first look, which no budget can shorten; a choice by validation samples nothing.
+    private var firstGateSeconds: Double {
+        16 * (costs.answer + costs.baseAnswer + (choosesByValidation ? 0 : costs.sample + costs.baseAnswer))
+    }
 
     /// The same for a later gate, at which candidate and incumbent may both have to answer.
-    private func laterGateSeconds(samples: Int) -> Double { 32 * (costs.answer + Double(samples) * costs.sample) }
+    private func laterGateSeconds(samples: Int) -> Double {
+        32 * (costs.answer + (choosesByValidation ? 0 : Double(samples) * costs.sample))
+    }
 
     /// Seconds for snapshots, the store and the report.
     private static let overhead = 2.0
@@ -159,8 +164,10 @@ struct StagePlanner: Sendable {
             // Exact matches must not overrule the primary measure.
             plan.settings["gate.greedyLevel"] = "0"
             // A tie speaks for the user's answers, but self-teaching has to gain, or it would never end.
-            let teachesItself = [HardEM.card, OnlineRFT.card, PseudoLabels.card, GRPO.card].contains { $0.slug == plan.recipe }
-            if teachesItself { plan.settings["gate.minimumImprovement"] = "0.0001" }
+            let selfTeaching = [HardEM.card, RankedDrafts.card, OnlineRFT.card, PseudoLabels.card, GRPO.card].map(\.slug)
+            // Episodes are so slow that a gate reads few, and a tie there would often discard the first round's gain.
+            let mayTie = isPlayed && !stages.contains(where: \.isSelfTeaching)
+            if selfTeaching.contains(plan.recipe) && !mayTie { plan.settings["gate.minimumImprovement"] = "0.0001" }
         }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
         if plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
@@ -186,9 +193,11 @@ struct StagePlanner: Sendable {
     ///
     /// Scripts/improving/README.md has the validation losses.
     private func higherRate(seconds: Double) -> [String: String] {
-        guard defaults.settings["adapter.rank"] != nil, choosesByValidation, !isPlayed, !continues else { return [:] }
+        guard defaults.settings["adapter.rank"] != nil, choosesByValidation, !continues else { return [:] }
+        // For recorded episodes, the higher rate was measured only in a short stage before practice.
+        if isPlayed && unsolved < Self.fewestUnanswered { return [:] }
         guard fineTuningSteps <= 1_000 || seconds <= 1_000 * Double(defaults.batch) * costs.training else { return [:] }
-        let share = Double(fittingBatch(seconds: seconds)) / Double(defaults.batch)
+        let share = isPlayed ? 1 : Double(fittingBatch(seconds: seconds)) / Double(defaults.batch)
         return ["recipe.learningRate": rate(2 * share.squareRoot())]
     }
 
@@ -246,15 +255,18 @@ struct StagePlanner: Sendable {
         }
         if given > 0 && runs(of: SFT.self).isEmpty && !runs(of: SelfInstruct.self).contains(where: \.isPromoted) {
             // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
-            let rows = unsolved >= Self.fewestUnanswered || labels ? 3 * Double(given) : 1.5 * Double(fineTuningSteps * defaults.batch)
+            let hasOthers = unsolved >= Self.fewestUnanswered || labels || ranksDrafts
+            let rows = hasOthers ? 3 * Double(given + alternatives) : 1.5 * Double(fineTuningSteps * defaults.batch)
             let needed = min(1, max(searches ? 0.2 : 0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
-            return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || labels ? needed : 1)
+            return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || hasOthers ? needed : 1)
         }
         if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
         // A stage that is killed starts again, so none that lacks checkpoints is longer than this.
         let share = min(1, max(900, limit / 3) / max(seconds, 1e-9))
         if searches && runs(of: HardEM.self).isEmpty { return (solutionSearch(seconds: share * seconds), share) }
+        let knowsTheForm = continues || stages.contains(where: \.isPromoted)
+        if ranksDrafts && knowsTheForm && pays(RankedDrafts.self) { return (rankedDrafts(seconds: share * seconds), share) }
         if practises && pays(OnlineRFT.self)
             && (!labels || runs(of: OnlineRFT.self).count <= runs(of: PseudoLabels.self).count || !pays(PseudoLabels.self))
         {
@@ -337,7 +349,7 @@ struct StagePlanner: Sendable {
     /// Whether solutions are searched for; improvements that were stored before stages were chosen by validation resume without.
     ///
     /// With fewer results, the stage would mostly repeat the given answers.
-    private var searches: Bool { isSearchable && choosesByValidation && unsolved >= max(Self.fewestUnanswered, given / 4) }
+    private var searches: Bool { isSearchable && choosesByValidation && unsolved >= Job.fewestIncomplete(besides: given) }
 
     /// Up to eight passes over all training rows, of which the search for queries may take about a quarter of the time.
     private func solutionSearch(seconds: Double) -> StagePlan {
@@ -353,6 +365,20 @@ struct StagePlanner: Sendable {
                 "recipe.problemsPerStep": "\(rows)",
                 "recipe.tries": "\(tries)", "recipe.sequencesPerStep": "\(defaults.batch)",
                 "recipe.learningRate": rate(continues ? 1 : 1.5),
+            ])
+    }
+
+    /// Whether drafts for the rows without an answer are ranked by their omissions.
+    private var ranksDrafts: Bool { restatesPrompts && choosesByValidation && unlabelled >= Job.fewestIncomplete(besides: given) }
+
+    /// Up to three passes over the rows without an answer.
+    private func rankedDrafts(seconds: Double) -> StagePlan {
+        let rows = batch(within: 4...16, seconds: seconds, perRow: costs.answer + 7 * costs.sample + costs.training)
+        return StagePlan(
+            recipe: RankedDrafts.card.slug, source: "its own most complete drafts",
+            settings: [
+                "recipe.steps": "\(min(CountLimits.repetitions, max(4, 3 * unlabelled / rows)))", "recipe.problemsPerStep": "\(rows)",
+                "recipe.replayedPerStep": "\(rows / 4)", "recipe.learningRate": rate(0.5),
             ])
     }
 
@@ -412,8 +438,17 @@ extension StagePlanner {
             defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil,
             isSearchable: job.header.harness == nil && job.header.verifier == nil
                 && (job.header.kind == .calculations || job.header.kind == .queries && given > 0),
-            rehearsed: train.count { $0.response != nil && $0.isOld == true },
+            restatesPrompts: job.restatesPrompts, rehearsed: train.count { $0.response != nil && $0.isOld == true },
             alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) })
+    }
+}
+
+extension Job {
+    /// Whether the answers are free text that restates its prompts.
+    fileprivate var restatesPrompts: Bool {
+        guard header.kind == .text, header.harness == nil, !hasTools else { return false }
+        let given = answered(.train).prefix(1_000).compactMap { row in row.response.map { (prompt: row.prompt, response: $0) } }
+        return PromptCoverage(of: given).suitsAnswers
     }
 }
 

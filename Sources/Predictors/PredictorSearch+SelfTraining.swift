@@ -15,21 +15,18 @@ extension PredictorSearch {
     /// The shares of the pool that the heads learn one after another in the first round of labels; students learn the last.
     private static let curriculum = [0.5, 0.65, 0.8, 0.9]
     private static let mostRounds = 6
-    /// The fewest rows without a response that are worth self-teaching, by predictors or by a language model.
-    package static let fewestUnanswered = 16
 
     /// Whether the job has enough rows without an answer, and is of a kind that has gained from them.
     var hasPool: Bool { [.label, .entities].contains(space.kind) && pool.count >= smallestPool }
 
-    /// Fewer rows would hardly change a model.
-    private var smallestPool: Int { max(Self.fewestUnanswered, givenRows / 4) }
+    private var smallestPool: Int { Job.fewestIncomplete(besides: givenRows) }
 
     /// The texts or words that the model on words learns in a round, a third of those of its first training.
     private var wordPositions: Int { mostWordPositions / 3 }
 
     /// Runs rounds until the time ends or two in succession gain nothing, and returns whether any ran.
     mutating func selfTrain() throws -> Bool {
-        guard unanswered >= Self.fewestUnanswered, !isSolved else { return false }
+        guard unanswered >= Job.fewestIncomplete(besides: 0), !isSolved else { return false }
         guard hasPool, let before = board.best, board.entries.contains(where: { $0.base != nil }) else {
             notes.append(
                 "the cheap models leave out the \(unanswered) rows without an answer; they learn such rows only for labels and entities, "

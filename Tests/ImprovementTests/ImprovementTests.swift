@@ -226,6 +226,26 @@ struct StagePlannerTests {
         #expect(tries == ["2000", "0"])
     }
 
+    @Test("drafts are ranked while that gains, if the given texts restate their prompts")
+    func rankedDrafts() throws {
+        var planner = planner(.text, given: 80, unlabelled: 200)
+        planner.choosesByValidation = true
+        #expect(try recipes(of: planner, promotions: [true, true]) == ["sft"])
+        planner.restatesPrompts = true
+        #expect(try recipes(of: planner, promotions: [true, true, false, true]) == ["sft", "ranked-drafts", "ranked-drafts"])
+        #expect(try recipes(of: planner, promotions: [false, true, false]) == ["sft", "sft", "ranked-drafts"])
+    }
+
+    @Test("a slow agent keeps time to learn from its own episodes")
+    func slowAgent() throws {
+        var planner = planner(.objects, given: 50, unsolved: 380, isAdapted: true)
+        planner.costs = RowCosts(forward: 0.2, promptTokens: 15, responseTokens: 80, limit: 129, space: .open)
+        planner.limit = 600
+        planner.isPlayed = true
+        planner.choosesByValidation = true
+        #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training < 200)
+    }
+
     @Test("questions are written for few queries if the time allows, and the given answers alone are learned if that is refused")
     func writing() throws {
         var few = planner(.queries, given: 80, isAdapted: true)

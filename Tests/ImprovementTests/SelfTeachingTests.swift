@@ -105,6 +105,9 @@ struct SelfTeachingTests {
         #expect(!result.html.contains("by round"))
         result.stages = [try stage("sft"), try stage("online-rft"), try stage("grpo", isKept: false)]
         #expect(result.html.contains("before self-teaching: 10.0 %; round 1, kept: 50.0 %; round 2, refused: 50.0 %"))
+        result.stages = [try stage("sft"), try stage("ranked-drafts")]
+        result.stages[1].measured = ImprovementResult.Stage.Measured(before: 0.6, after: 0.64)
+        #expect(result.html.contains("before self-teaching: 60.0 %; round 1, kept: 64.0 %"))
 
         result.winner = "self-trained blend of 2 models"
         result.trials = [0.7, 0.6, 0.8].enumerated().map { round, value in

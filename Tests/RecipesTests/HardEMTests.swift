@@ -46,6 +46,9 @@ struct HardEMTests {
         let prompts = asked.withLock { $0 }
         #expect(prompts.count { $0.contains("dozen") } == 1 && prompts.count { $0.contains("answer") } == 3 && prompts.count == 4)
         #expect(await workshop.metrics["solutions/found"] == 2.0 / 3)
+        let kept = try await workshop.companion(Companion.writtenProblemsRole(of: 1), as: [WrittenProblem].self) ?? []
+        #expect(
+            Set(kept.map { [$0.question.prompt, $0.label?.fields["equation"]] }) == [["3, 2 and 1", "3 * 2"], ["5 dozen", "5 * 12"]])
     }
 
     @Test(

@@ -48,6 +48,7 @@ struct TaskNeedTests {
                 "symagent": [.tools, .replay], "anyprefer": [.tools], "rise-recursive": [.attempts], "cycle": [.attempts],
                 "ledex": [.attempts], "self": [.attempts], "pit": [.attempts], "evoscale": [.attempts], "evolve": [.attempts],
                 "srpo": [.attempts], "agent0-vl": [.tools], "psec": [.answers], "amft": [.answers], "self-instruct": [.answers],
+                "ranked-drafts": [.answers],
             ])
     }
 

@@ -44,6 +44,7 @@ extension MetricCard {
         MetricCard(DraftFault.heldOut.rawValue, "count", "drafts that were dropped for being like a held-out or sealed problem"),
         MetricCard("written/too_long", "count", "requests that did not fit into the writer's context; show fewer examples"),
         MetricCard("written/unanswered", "count", "valid drafts for which no answer was found"),
+        MetricCard(Workshop.completedMetric, "count", "responses found for rows without one; 'export --problems' writes them"),
         MetricCard("written/kept", "count", "written problems that the generation kept; 'export --problems' writes them"),
         MetricCard(SelfMadeSignal.labels.checkedMetric, "count", "self-made labels whose truth is known"),
         MetricCard(SelfMadeSignal.labels.wrongMetric, "count", "wrong ones among them; a majority can agree on a wrong answer"),

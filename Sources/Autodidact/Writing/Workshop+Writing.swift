@@ -33,6 +33,18 @@ extension Workshop {
         try await audit(.labels, new.compactMap { problem in problem.label.map { ($0.solution, problem.question) } })
     }
 
+    /// Keeps given questions with the responses that the recipe has found for them, for `export --problems`.
+    ///
+    /// - Throws: `WorkshopError.heldOutLeak` or `EncodingError`.
+    package func keep(completed rows: [WrittenProblem]) throws {
+        for row in rows { try heldOut.check(row.question) }
+        count(Self.completedMetric, rows.count)
+        try keep(appending: rows, as: Companion.writtenProblemsRole(of: generation))
+    }
+
+    /// The metric that counts those rows.
+    package static let completedMetric = "rows/completed"
+
     /// Counts a verdict on a response to a written problem, so that a verifier that fails too often stops the run.
     package func note(_ verdict: Verdict) { tally.note(verdict) }
 

@@ -48,6 +48,13 @@ public struct WrittenProblem: Sendable, Hashable, Codable, Identifiable {
     }
 }
 
+extension WrittenProblem {
+    /// A given question with a response that was found for it.
+    package init(_ question: Question, answeredBy solution: String, answer: String, source: Source) {
+        self.init(question: question, seed: question.id, document: nil, label: Label(solution: solution, answer: answer, source: source))
+    }
+}
+
 /// The text of a problem as a model wrote it, before it is checked.
 public struct ProblemDraft: Sendable, Hashable {
     /// The user's message of the problem; nil if the writer was cut off or broke the format.

@@ -52,7 +52,8 @@ struct ExportCommand: AsyncParsableCommand {
     var notes: String?
 
     @Option(
-        help: ArgumentHelp("Write the problems that the run's models wrote to this new file, as the rows of a task.", valueName: "file"))
+        help: ArgumentHelp(
+            "Write the problems that the run wrote or found solutions for to this new file, as the rows of a task.", valueName: "file"))
     var problems: String?
 
     @Option(help: ArgumentHelp("Write this companion of the run, such as critic or peer-1, in place of its model.", valueName: "name"))

@@ -140,7 +140,7 @@ public struct ExportSummary: Sendable, Encodable {
             gguf.map { "GGUF file of \(source), \($0.type): \($0.file)" }, gguf.map { "read back and compared \($0.check.text)" },
             gguf.map { "Modelfile for Ollama\($0.modelfileHasTemplate ? "" : " 0.30 or newer"): \($0.modelfile)" },
             tensorBoard.map { "event file for TensorBoard: \($0)" }, notes.map { "notes of \(source) (\(notesSummary)): \($0)" },
-            problems.map { "written problems of run \(runID): \($0) (\(problemCount ?? 0) rows; no person has checked their answers)" },
+            problems.map { "problems of run \(runID): \($0) (\(problemCount ?? 0) rows; no person has checked their answers)" },
         ]
         let caveats = [
             gated ? nil : "run \(runID) was not gated: every candidate was kept, better or not",

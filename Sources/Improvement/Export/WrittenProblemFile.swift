@@ -2,9 +2,10 @@ import Autodidact
 import Composition
 import Foundation
 import RunStore
+import Systems
 import Texts
 
-/// The problems that a run wrote, as the rows of a task file.
+/// The problems that a run wrote or completed, as the rows of a task file.
 struct WrittenProblemFile {
     private let rows: [JSONNode]
 
@@ -44,7 +45,8 @@ struct WrittenProblemFile {
         fields["answered_by"] = .string(label.source.rawValue)
         fields["agreement"] = label.agreement.flatMap { JSONNode(number: "\($0)") }
         fields.merge(label.fields.mapValues(JSONNode.string)) { $1 }
-        if fields["answer"] != .string(label.solution.withoutOuterSpace) { fields["solution"] = .string(label.solution) }
+        let stated: [JSONNode?] = [fields["answer"], fields[WrittenProblem.equationField]]
+        if !stated.contains(.string(label.solution.withoutOuterSpace)) { fields["solution"] = .string(label.solution) }
         return .object(fields)
     }
 }

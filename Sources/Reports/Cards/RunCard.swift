@@ -223,10 +223,10 @@ extension RunCard {
         }
         let isSupervised = episodes == 0 && manifest.recipe == "sft"
         var given = preferred ?? (isSupervised ? "These weights were learned from the answers that the task gives." : nil)
-        if manifest.recipe == "hard-em" {
+        if records.contains(where: { $0.metrics[Workshop.completedMetric] ?? $0.metrics["solutions/found"] != nil }) {
             given =
-                "These weights were learned from the task's given answers, if any, and from solutions that a search or the model found. "
-                + "Only their results were checked, so some may be right by accident."
+                "These weights were learned from responses that a search or the model found, and from any given answers that the recipe "
+                + "replays. No person has checked the found ones, so some may be wrong, or right by accident."
         }
         let learned =
             records.isEmpty

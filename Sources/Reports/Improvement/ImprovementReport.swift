@@ -77,10 +77,11 @@ extension ImprovementResult {
             ]
         }
         let options = places.store + places.models
+        let found: [String] = stages.filter { $0.isPromoted && $0.foundResponses != nil }.map { "export \($0.runID) --problems FILE" }
         let commands =
             (play == nil ? ["apply \(id) FILE --output OUT"] : []) + [
                 "export \(id) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(id)",
-            ]
+            ] + found.suffix(1)
         var uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
         if let from, beatsImprovedModel(before) { uses = [["next", "keep using \(from); 'last' now names the worse result"]] }
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"

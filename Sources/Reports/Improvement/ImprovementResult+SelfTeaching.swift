@@ -43,9 +43,10 @@ extension ImprovementResult {
         }
         let own = stages.filter(\.isSelfTeaching)
         guard let first = own.first else { return nil }
-        let points: [(value: Double, isKept: Bool)] = [(first.before, true)] + own.map { ($0.after, $0.isPromoted) }
+        let start: Double = first.measured?.before ?? first.before
+        let points: [(value: Double, isKept: Bool)] = [(start, true)] + own.map { ($0.measured?.after ?? $0.after, $0.isPromoted) }
         let rounds = points.map { RoundsPlot.Round(value: $0.value, text: Figures.percent($0.value), isKept: $0.isKept) }
-        return RoundsPlot(rounds: rounds, measure: "accuracy", n: own.map(\.n).min() ?? 0)
+        return RoundsPlot(rounds: rounds, measure: first.measured == nil ? "accuracy" : primary(after).name, n: own.map(\.n).min() ?? 0)
     }
 }
 

@@ -56,6 +56,23 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         public package(set) var isCut: Bool?
         /// The primary measure before and after the stage, for people; nil if the gate compared accuracy.
         public package(set) var measureText: String?
+        /// The same as numbers; nil in results that were stored without them.
+        package var measured: Measured?
+        /// The rows for which the stage found a response and kept it for export; nil if there are none.
+        public package(set) var foundResponses: Int?
+
+        /// A measure's values before and after a stage.
+        package struct Measured: Sendable, Hashable, Codable {
+            /// The value of the model that the stage began with.
+            let before: Double
+            /// The value of the stage's candidate.
+            let after: Double
+
+            package init(before: Double, after: Double) {
+                self.before = before
+                self.after = after
+            }
+        }
 
         /// The figures that the gate compared.
         package var course: String { measureText ?? "\(Figures.percent(before)) → \(Figures.percent(after))" }

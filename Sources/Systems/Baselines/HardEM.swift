@@ -68,6 +68,7 @@ public struct HardEM: Recipe {
             let replayed = try await workshop.givenAnswers(to: problems.filter { givenIDs.contains($0.id) })
             return (own + replayed).shuffled(by: workshop.seed("batch", step))
         }
+        try await workshop.keep(completed: store.completedRows)
         if let share = store.solvedShare { await workshop.record("solutions/found", share) }
     }
 }

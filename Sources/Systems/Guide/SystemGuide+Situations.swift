@@ -61,6 +61,9 @@ extension SystemGuide {
                 "solutions", "calculations or queries for rows with only a result", page: "guides/methods", start: improve,
                 recommended: ["hard-em", "online-rft"]),
             Goal(
+                "texts", "texts that omit less of their prompt", page: "guides/methods", start: improve,
+                recommended: ["ranked-drafts"]),
+            Goal(
                 "labels", "to label only the rows that matter", page: "guides/improve", start: "improve rows.csv --ask 400 --time 20m",
                 recommended: ["aspl"], note: "With an encoder it beat random labels on BANKING77; with the model's own guesses it lost."),
             Goal(

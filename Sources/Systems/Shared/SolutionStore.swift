@@ -1,5 +1,10 @@
-import Autodidact
+package import Autodidact
 import TaskLibrary
+
+extension WrittenProblem {
+    /// The field of an exported row by which its solution is recognised as a calculation.
+    package static let equationField = "equation"
+}
 
 /// The right responses that are known for problems without a given one, from a search or from the policy's own samples.
 struct SolutionStore {
@@ -13,6 +18,8 @@ struct SolutionStore {
     private let workshop: Workshop
     /// The responses to each problem, the likeliest first.
     private var solutions: [Problem.ID: [String]] = [:]
+    /// The visited problems, in the order of their first visits.
+    private var visited: [Problem] = []
     private var visits: [Problem.ID: Int] = [:]
 
     /// - Parameter samples: The responses that the policy tries if the search finds none.
@@ -25,11 +32,22 @@ struct SolutionStore {
     /// The share of the visited problems that have a right response; nil if none was visited.
     var solvedShare: Double? { visits.isEmpty ? nil : Double(solutions.count) / Double(visits.count) }
 
+    /// The solved problems with the responses that were last the likeliest.
+    var completedRows: [WrittenProblem] {
+        first(for: visited).map { problem, solution in
+            let answer = workshop.answer(in: solution, to: problem.question) ?? solution
+            var row = WrittenProblem(problem.question, answeredBy: solution, answer: answer, source: .program)
+            if workshop.family.verifier is CalculationVerifier { row.label?.fields[WrittenProblem.equationField] = solution }
+            return row
+        }
+    }
+
     /// Visits problems, and returns for each the right response that the policy finds likeliest, if one is known.
     ///
     /// A problem that has none is tried at its visits 1, 2, 4, 8 and so on, since the hardest would otherwise take most of the time.
     mutating func likeliest(for problems: [Problem]) async throws -> [SolvedProblem] {
         let distinct = problems.distinct
+        visited += distinct.filter { visits[$0.id] == nil }
         for problem in distinct { visits[problem.id, default: 0] += 1 }
         let due = distinct.filter { solutions[$0.id] == nil && visits[$0.id]?.nonzeroBitCount == 1 }
         for problem in due { try await search(problem) }

@@ -221,6 +221,9 @@ package struct Job: Sendable, Hashable {
         return "responses are not compared with the answers by chrF or other measures, because of \(counted(count, "row")) without one"
     }
 
+    /// The fewest rows without a response that are worth self-teaching; fewer would hardly change a model.
+    package static func fewestIncomplete(besides given: Int) -> Int { max(16, given / 4) }
+
     /// Whether some rows offer tools.
     package var hasTools: Bool { rows.contains { $0.conversation?.tools != nil } }
 
