@@ -135,7 +135,9 @@ struct StagePlanner: Sendable {
         if let kept = stages.last(where: \.isPromoted), kept.after == 1, kept.n == heldOut {
             return .failure(Ending(reason: "it stopped because every held-out row is answered right"))
         }
-        let gates = max(0, (Self.gateShare + Self.testShare) * limit - testSeconds - gateSpent)
+        // Episodes are so slow that the usual share would leave no gate for practice.
+        let gateShare = isPlayed && choosesByValidation ? 2 * Self.gateShare : Self.gateShare
+        let gates = max(0, (gateShare + Self.testShare) * limit - testSeconds - gateSpent)
         let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5),
             training = available - evaluation
         let least = max(Self.fewestSteps * Double(defaults.batch) * costs.training, 0.08 * limit)

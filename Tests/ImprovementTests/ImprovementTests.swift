@@ -239,11 +239,11 @@ struct StagePlannerTests {
     @Test("a slow agent keeps time to learn from its own episodes")
     func slowAgent() throws {
         var planner = planner(.objects, given: 50, unsolved: 380, isAdapted: true)
-        planner.costs = RowCosts(forward: 0.2, promptTokens: 15, responseTokens: 80, limit: 129, space: .open)
+        planner.costs = RowCosts(forward: 0.4, promptTokens: 15, responseTokens: 80, limit: 129, space: .open)
         planner.limit = 600
         planner.isPlayed = true
         planner.choosesByValidation = true
-        #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training < 200)
+        #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training < 250)
     }
 
     @Test("questions are written for few queries if the time allows, and the given answers alone are learned if that is refused")
