@@ -27,11 +27,11 @@ class Setting:
     job: Job
     given: int
 
-    def write(self, arm: str, seed: int, tasks: Path, folder: Path, validates: bool) -> None:
-        """Makes a folder of tasks for one arm; if it `validates`, a part of the training file replaces the test file."""
+    def write(self, arm: str, seed: int, tasks: Path, folder: Path, validation_share: float) -> None:
+        """Makes a folder of tasks for one arm; unless it is 0, this share of the training file replaces the test file."""
         train = self.job.learnable(tasks)
-        if validates:
-            train, test = self.job.split(train, VALIDATION_ROWS)
+        if validation_share:
+            train, test = self.job.split(train, VALIDATION_ROWS, validation_share)
             if self.job.kind == "text":
                 test = [group[0] | {"references": [row[self.job.answer] for row in group]} for group in grouped(test, self.job.inputs[0])]
         else:

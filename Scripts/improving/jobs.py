@@ -13,6 +13,7 @@ Row = dict[str, Any]
 Kind = Literal["labels", "sets", "scores", "fields", "entities", "passages", "text", "queries", "sums", "numbers", "goals"]
 Answerer = Callable[[list[Row]], list[str]]
 
+VALIDATION_SHARE = 0.15
 # Spaces, and punctuation that is not between two digits.
 IGNORED = re.compile(r"""\s|(?<!\d)[.,;:!?"'`]|[.,;:!?"'`](?!\d)""")
 
@@ -67,12 +68,12 @@ class Job:
         tested = {folded(row) for row in read_rows(tasks / self.test)}
         return [row for row in read_rows(tasks / self.train) if folded(row) not in tested]
 
-    def split(self, rows: list[Row], most: int) -> tuple[list[Row], list[Row]]:
-        """Training rows, and validation rows: about 15 % or `most`, if fewer. Rows with the same first input stay together."""
+    def split(self, rows: list[Row], most: int, share: float = VALIDATION_SHARE) -> tuple[list[Row], list[Row]]:
+        """Training rows, and validation rows: about this share or `most`, if fewer. Rows with the same first input stay together."""
         groups = grouped(rows, self.inputs[0])
         random.Random(2).shuffle(groups)
         validation: list[Row] = []
-        while len(validation) < min(most, 0.15 * len(rows)):
+        while len(validation) < min(most, share * len(rows)):
             validation += groups.pop()
         return [row for group in groups for row in group], validation
 

@@ -24,6 +24,16 @@ def machine() -> str:
     return f"{name[1] if name else platform.machine()}, {len(os.sched_getaffinity(0))} cores"
 
 
+def saved_output(saved: Path, command: list[str]) -> Row:
+    """The JSON object with which a command's output ends; the command runs only if the file `saved` does not have it yet."""
+    if not saved.exists():
+        saved.parent.mkdir(parents=True, exist_ok=True)
+        output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
+        saved.write_text(output[output.rfind("\n{") + 1 :], encoding="utf-8")
+    result: Row = json.loads(saved.read_text(encoding="utf-8"))
+    return result
+
+
 class Measurement:
     """Runs one job. A side that is in the record is not repeated, nor is a step that has left its result in the job's folder."""
 
@@ -53,14 +63,7 @@ class Measurement:
         self.record.keep(Entry(self.name, side, self.conditions, machine(), method, round(seconds), scores, validation or {}))
 
     def step(self, name: str, command: list[str]) -> Row:
-        """The JSON object with which a command's output ends."""
-        saved = self.folder / f"{name}.json"
-        if not saved.exists():
-            saved.parent.mkdir(parents=True, exist_ok=True)
-            output = subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True).stdout
-            saved.write_text(output[output.rfind("\n{") + 1 :], encoding="utf-8")
-        result: Row = json.loads(saved.read_text(encoding="utf-8"))
-        return result
+        return saved_output(self.folder / f"{name}.json", command)
 
     def autodidact(self, name: str, arguments: list[str]) -> Row:
         return self.step(name, [self.options.program, *arguments, "--store", str(self.folder / OURS / "store"), "--json"])

@@ -25,10 +25,14 @@ class Entry:
     validation: dict[str, float] = field(default_factory=dict)
 
 
+def digest(job: Job, tasks: Path) -> str:
+    rows = (tasks / job.train).read_bytes() + json.dumps(job.tested(tasks)).encode()
+    return hashlib.sha256(rows).hexdigest()[:16]
+
+
 def conditions(job: Job, tasks: Path) -> str:
     """The time limit and a digest of the rows; entries compare only if these are equal."""
-    rows = (tasks / job.train).read_bytes() + json.dumps(job.tested(tasks)).encode()
-    return f"{job.minutes:g} min, rows {hashlib.sha256(rows).hexdigest()[:16]}"
+    return f"{job.minutes:g} min, rows {digest(job, tasks)}"
 
 
 class Record:

@@ -8,7 +8,6 @@ import operator
 import re
 import sqlite3
 import string
-import time
 from collections import Counter
 from collections.abc import Callable, Hashable, Iterable
 from contextlib import closing
@@ -21,6 +20,7 @@ from sacrebleu.metrics import CHRF
 from scipy.stats import spearmanr
 
 from .jobs import Job, Row
+from .queries import guarded_connection
 
 Statistics = list[list[float]]
 
@@ -63,11 +63,7 @@ def computed(expression: str) -> float:
 
 def query_result(database: Path, query: str) -> list[str] | None:
     """The rows that a query returns within two seconds, sorted; None if it fails or does more than read."""
-    reading = (sqlite3.SQLITE_SELECT, sqlite3.SQLITE_READ, sqlite3.SQLITE_FUNCTION, sqlite3.SQLITE_RECURSIVE)
-    with closing(sqlite3.connect(f"{database.as_uri()}?mode=ro", uri=True)) as connection:
-        end = time.monotonic() + 2
-        connection.set_progress_handler(lambda: int(time.monotonic() > end), 10_000)
-        connection.set_authorizer(lambda action, *_: sqlite3.SQLITE_OK if action in reading else sqlite3.SQLITE_DENY)
+    with closing(guarded_connection(database)) as connection:
         try:
             cursor = connection.execute(query)
             return sorted(repr(row) for row in cursor) if cursor.description else None

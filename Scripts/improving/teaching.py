@@ -16,7 +16,7 @@ from typing import Any
 import numpy as np
 
 from .arms import AGENT, ALL, GIVEN, SETTINGS, TAUGHT
-from .jobs import JOBS, Row
+from .jobs import JOBS, VALIDATION_SHARE, Row
 from .measurement import Measurement
 from .picture import Bars, picture
 from .record import OURS, Entry
@@ -41,7 +41,7 @@ class ArmMeasurement(Measurement):
         self.changes: list[str] = sorted(options.set) if arm == TAUGHT else []
         name = "-".join([setting, arm, str(seed), *(["validation"] if options.validation else []), *self.changes])
         tasks = options.work / name / "rows"
-        SETTINGS[setting].write(arm, seed, options.tasks, tasks, options.validation)
+        SETTINGS[setting].write(arm, seed, options.tasks, tasks, VALIDATION_SHARE if options.validation else 0)
         job = replace(SETTINGS[setting].job, minutes=options.minutes)
         super().__init__(name, job, argparse.Namespace(**vars(options) | {"tasks": tasks, "only": OURS}))
         self.seed = seed
