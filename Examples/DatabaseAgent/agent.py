@@ -25,7 +25,9 @@ def sql(arguments: str) -> str:
 def chat(messages: list[Any]) -> Any:
     server = HTTPConnection(os.environ["OPENAI_BASE_URL"].split("/")[2])
     headers = {"Authorization": "Bearer " + os.environ["OPENAI_API_KEY"], "Content-Type": "application/json"}
-    server.request("POST", "/v1/chat/completions", json.dumps({"model": "analyst", "messages": messages, "tools": TOOLS}), headers)
+    # Without a limit, a reply that repeats itself would fill the context.
+    request = {"model": "analyst", "messages": messages, "tools": TOOLS, "max_tokens": 256}
+    server.request("POST", "/v1/chat/completions", json.dumps(request), headers)
     return json.load(server.getresponse())["choices"][0]["message"]
 
 

@@ -83,7 +83,7 @@ struct ErrorAnalysis {
     func selfTeaching(in stages: [ImprovementResult.Stage]) -> ImprovementResult.SelfTeaching? {
         let hasRun = stages.contains(where: \.isSelfTeaching)
         let unanswered = job.job.rows.count { $0.split == .train && $0.response == nil }
-        guard hasRun || unanswered >= StagePlanner.fewestUnanswered && !stages.contains(where: \.writesNotes) else { return nil }
+        guard hasRun || unanswered >= Job.fewestIncomplete && !stages.contains(where: \.writesNotes) else { return nil }
         let earlier = measured.givenAlone.map { scoring.answer(in: $0) }
         let score =
             earlier.isEmpty ? nil : scoring.score("given answers alone", of: earlier, improved: Array(answers.prefix(earlier.count)))

@@ -56,6 +56,7 @@ final class Improver {
         let opened = try await prepared.start(maximumTokens: limit, seconds: request.seconds - spent, backend: model.backend, host: host)
         let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
         planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
+        planner.choosesByValidation = true
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
             let enough = ImprovementRequest.advisedTime(least: least)
@@ -83,6 +84,7 @@ final class Improver {
         try await open.restartPrograms(backend: model.backend)
         let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
         planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
+        planner.choosesByValidation = record.choosesByValidation
         if isResumed { open.resumeClock() }
     }
 
@@ -111,7 +113,6 @@ final class Improver {
         planner.earlier = record.stages.map(\.summary).filter(\.writesNotes)
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
-        planner.choosesByValidation = record.choosesByValidation
         planner.endsLoops = mayLoop
         let ending = try await open.runStages(plan: nextStage, run: run)
         return try open.conclude(with: try await test(beside: baselines, ending: ending))

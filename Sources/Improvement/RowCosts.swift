@@ -2,6 +2,7 @@ import Autodidact
 import Composition
 import Foundation
 import TaskLibrary
+import Tensors
 import Texts
 
 /// Estimates of the seconds that one row takes, from a timed forward pass over a few of them.
@@ -94,7 +95,7 @@ struct RowCosts: Sendable, Hashable {
         guard let first = all.first else {
             throw BadInput("no training row fits into the context of model '\(policy.name)'; take another --model")
         }
-        let shared = all.map { zip(first.context, $0.context).prefix { $0 == $1 }.count }.min() ?? 0
+        let shared = all.map { first.context.commonPrefixCount(with: $0.context) }.min() ?? 0
         func tokens(_ sequences: [ScoredSequence]) -> Double {
             Double(sequences.reduce(0) { $0 + $1.context.count - shared + $1.targets.count })
         }

@@ -96,7 +96,6 @@ struct StagePlanner: Sendable {
     static let testShare = 0.11, gateShare = 0.07
     /// The held-out rows on which confidence is calibrated, if the time allows.
     static let calibrationRows = 300
-    static let fewestUnanswered = Job.fewestIncomplete(besides: 0)
     /// The fewest optimiser steps that are worth a stage.
     private static let fewestSteps = 20.0
 
@@ -123,6 +122,12 @@ struct StagePlanner: Sendable {
         32 * (costs.answer + (choosesByValidation ? 0 : Double(samples) * costs.sample))
     }
 
+    /// Whether rows are so slow, as episodes are, that the usual share of the gates could leave none for self-teaching.
+    private var hasSlowGates: Bool {
+        guard choosesByValidation, unsolved >= Job.fewestIncomplete else { return false }
+        return 1.5 * (firstGateSeconds + laterGateSeconds(samples: 1)) > Self.gateShare * limit
+    }
+
     /// Seconds for snapshots, the store and the report.
     private static let overhead = 2.0
 
@@ -135,9 +140,7 @@ struct StagePlanner: Sendable {
         if let kept = stages.last(where: \.isPromoted), kept.after == 1, kept.n == heldOut {
             return .failure(Ending(reason: "it stopped because every held-out row is answered right"))
         }
-        // Episodes are so slow that the usual share would leave no gate for practice.
-        let gateShare = isPlayed && choosesByValidation ? 2 * Self.gateShare : Self.gateShare
-        let gates = max(0, (gateShare + Self.testShare) * limit - testSeconds - gateSpent)
+        let gates = max(0, ((hasSlowGates ? 2 : 1) * Self.gateShare + Self.testShare) * limit - testSeconds - gateSpent)
         let available = max(0, left - testSeconds - Self.overhead), evaluation = min(gates, available / 5),
             training = available - evaluation
         let least = max(Self.fewestSteps * Double(defaults.batch) * costs.training, 0.08 * limit)
@@ -167,8 +170,8 @@ struct StagePlanner: Sendable {
             plan.settings["gate.greedyLevel"] = "0"
             // A tie speaks for the user's answers, but self-teaching has to gain, or it would never end.
             let selfTeaching = [HardEM.card, RankedDrafts.card, OnlineRFT.card, PseudoLabels.card, GRPO.card].map(\.slug)
-            // Episodes are so slow that a gate reads few, and a tie there would often discard the first round's gain.
-            let mayTie = isPlayed && !stages.contains(where: \.isSelfTeaching)
+            // A slow gate reads few rows, and a tie there would often discard the first round's gain.
+            let mayTie = hasSlowGates && !stages.contains(where: \.isSelfTeaching)
             if selfTeaching.contains(plan.recipe) && !mayTie { plan.settings["gate.minimumImprovement"] = "0.0001" }
         }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
@@ -184,7 +187,7 @@ struct StagePlanner: Sendable {
     ///
     /// Scripts/improving/README.md has the validation losses.
     private func smallerBatches(seconds: Double) -> [String: String] {
-        guard defaults.settings["adapter.rank"] != nil, !isPlayed else { return [:] }
+        guard defaults.settings["adapter.rank"] != nil else { return [:] }
         let batch = fittingBatch(seconds: seconds)
         if batch == defaults.batch { return [:] }
         let steps = min(CountLimits.items, fineTuningSteps * defaults.batch / batch)
@@ -197,9 +200,9 @@ struct StagePlanner: Sendable {
     private func higherRate(seconds: Double) -> [String: String] {
         guard defaults.settings["adapter.rank"] != nil, choosesByValidation, !continues else { return [:] }
         // For recorded episodes, the higher rate was measured only in a short stage before practice.
-        if isPlayed && unsolved < Self.fewestUnanswered { return [:] }
+        if isPlayed && unsolved < Job.fewestIncomplete { return [:] }
         guard fineTuningSteps <= 1_000 || seconds <= 1_000 * Double(defaults.batch) * costs.training else { return [:] }
-        let share = isPlayed ? 1 : Double(fittingBatch(seconds: seconds)) / Double(defaults.batch)
+        let share = Double(fittingBatch(seconds: seconds)) / Double(defaults.batch)
         return ["recipe.learningRate": rate(2 * share.squareRoot())]
     }
 
@@ -211,8 +214,8 @@ struct StagePlanner: Sendable {
 
     /// Two rows or 160 tokens, and at most half a batch if labels are continued.
     private var smallestBatch: Int {
-        // Each batch computes the schema anew, and that time is better spent on the queries that a search finds.
-        if searches && kind == .queries { return defaults.batch }
+        // Each batch computes an agent's prompt or the schema anew, and that time is better spent on self-teaching.
+        if isPlayed || searches && kind == .queries { return defaults.batch }
         var batch = continues && kind == .labels ? defaults.batch / 2 : defaults.batch
         // Improvements that were stored before stages were chosen by validation resume with their batches.
         while choosesByValidation, batch > 2, Double(batch / 2) * costs.tokens >= 160 { batch /= 2 }
@@ -244,9 +247,9 @@ struct StagePlanner: Sendable {
     private func candidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         func runs(of recipe: any Recipe.Type) -> [ImprovementResult.Stage] { stages.filter { $0.recipe == recipe.card.slug } }
         func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
-        let practises = unsolved >= Self.fewestUnanswered || isOpenEnded
+        let practises = unsolved >= Job.fewestIncomplete || isOpenEnded
         // The most probable of its own texts are the shortest, and of its own scores the commonest.
-        let labels = unlabelled >= Self.fewestUnanswered && kind != .text && kind != .scores
+        let labels = unlabelled >= Job.fewestIncomplete && kind != .text && kind != .scores
         if let encoder, kind == .labels, labels, pays(ASPL.self) {
             // It learns the given answers too, and the classifier's labels are better than those of the policy that imitates it.
             return runs(of: ASPL.self).isEmpty ? (selfPacedLearning(by: encoder), 1) : nil
@@ -257,7 +260,7 @@ struct StagePlanner: Sendable {
         }
         if given > 0 && runs(of: SFT.self).isEmpty && !runs(of: SelfInstruct.self).contains(where: \.isPromoted) {
             // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
-            let hasOthers = unsolved >= Self.fewestUnanswered || labels || ranksDrafts
+            let hasOthers = unsolved >= Job.fewestIncomplete || labels || ranksDrafts
             let rows = hasOthers ? 3 * Double(given + alternatives) : 1.5 * Double(fineTuningSteps * defaults.batch)
             let needed = min(1, max(searches ? 0.2 : 0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
@@ -307,7 +310,7 @@ struct StagePlanner: Sendable {
 
     /// Whether the job has only a few SQL queries to learn from, and a local pretrained model that can write questions for more.
     private var writesQueries: Bool {
-        kind == .queries && !isPlayed && given > 0 && given <= Self.fewQueries && unsolved < Self.fewestUnanswered
+        kind == .queries && !isPlayed && given > 0 && given <= Self.fewQueries && unsolved < Job.fewestIncomplete
             && defaults.settings["adapter.rank"] != nil
     }
 
@@ -385,7 +388,7 @@ struct StagePlanner: Sendable {
     }
 
     private func rejectionSampling(seconds: Double) -> StagePlan {
-        let onlyUnsolved = unsolved >= Self.fewestUnanswered
+        let onlyUnsolved = unsolved >= Job.fewestIncomplete
         let pool = onlyUnsolved ? unsolved : given + unsolved
         let rows = batch(within: 4...32, seconds: seconds, perRow: costs.answer + 4 * costs.sample + costs.training)
         return StagePlan(
@@ -433,14 +436,15 @@ extension StagePlanner {
     /// The planner for a job.
     init(_ job: Job, defaults: TrainingDefaults, costs: RowCosts, limit: Double) {
         let train = job.answered(.train), given = train.count { $0.response != nil }
+        let unlabelled = job.rows.count { $0.reference == nil }
         self.init(
-            kind: job.header.kind, given: given, unsolved: train.count - given, unlabelled: job.rows.count { $0.reference == nil },
+            kind: job.header.kind, given: given, unsolved: train.count - given, unlabelled: unlabelled,
             heldOut: job.answered(.heldOut).count, testRows: job.answered(.sealed).count,
             isOpenEnded: [.queries, .programs].contains(job.header.kind) || job.hasWorkedSolutions || job.header.harness != nil,
             defaults: defaults, costs: costs, limit: limit, isPlayed: job.header.harness != nil,
             isSearchable: job.header.harness == nil && job.header.verifier == nil
                 && (job.header.kind == .calculations || job.header.kind == .queries && given > 0),
-            restatesPrompts: job.restatesPrompts, rehearsed: train.count { $0.response != nil && $0.isOld == true },
+            restatesPrompts: unlabelled > 0 && job.restatesPrompts, rehearsed: train.count { $0.response != nil && $0.isOld == true },
             alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) })
     }
 }

@@ -26,7 +26,7 @@ extension PredictorSearch {
 
     /// Runs rounds until the time ends or two in succession gain nothing, and returns whether any ran.
     mutating func selfTrain() throws -> Bool {
-        guard unanswered >= Job.fewestIncomplete(besides: 0), !isSolved else { return false }
+        guard unanswered >= Job.fewestIncomplete, !isSolved else { return false }
         guard hasPool, let before = board.best, board.entries.contains(where: { $0.base != nil }) else {
             notes.append(
                 "the cheap models leave out the \(unanswered) rows without an answer; they learn such rows only for labels and entities, "

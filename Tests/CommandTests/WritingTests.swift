@@ -51,6 +51,30 @@ extension CommandLineTests {
             }
         }
 
+        @Test("that a search has solved in two generations are exported once, and are read back as calculations")
+        func solved() async throws {
+            try await Workplace.with { place in
+                let rows = (0..<120).map { row in
+                    let equation = row % 6 == 0 ? #", "equation": "\#(11 + row) + 3""# : ""
+                    return #"{"prompt": "Add \#(11 + row) and 3.", "answer": \#(14 + row)\#(equation)}"#
+                }
+                try SumsFile.write(in: place, named: "rows.jsonl", rows)
+                let search =
+                    "run hard-em --task rows.jsonl --model seedling --generations 2 --no-gate --set recipe.steps=2 "
+                    + "recipe.problemsPerStep=60 evaluation.problems=4 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1"
+                #expect(try await Self.run(search, in: place).code == 0)
+                #expect(try await Self.run("export last --problems found.jsonl", in: place).code == 0)
+                let text = try String(contentsOf: place.folder.appendingPathComponent("found.jsonl"), encoding: .utf8)
+                let found: [String] = text.split(separator: "\n").map(String.init)
+                #expect(found.count > 20 && found.allSatisfy { $0.contains(#""generation":2"#) })
+
+                let both = rows.filter { $0.contains("equation") } + found
+                try SumsFile.write(in: place, named: "both.jsonl", both)
+                let check = try await Self.run("check both.jsonl", in: place)
+                #expect(check.output.contains("calculation, accepts \(both.count) of \(both.count) answers"), "\(check)")
+            }
+        }
+
         @Test("need the same material to resume")
         func material() async throws {
             try await Self.inPlace { place in

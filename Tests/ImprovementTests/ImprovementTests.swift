@@ -164,13 +164,27 @@ struct StagePlannerTests {
             guard case .success(let plan) = planner.next(after: stages, left: 1_200 - 120 * Double(stages.count), gateSpent: 0) else {
                 break
             }
-            let json = """
-                {"recipe":"\(plan.recipe)","source":"","runID":"","isPromoted":\(isPromoted),"reason":"","n":100,"before":0.1,"after":0.5,\
-                "seconds":1,"command":""}
-                """
-            stages.append(try JSONDecoder().decode(ImprovementResult.Stage.self, from: Data(json.utf8)))
+            stages.append(try stage(plan.recipe, isPromoted: isPromoted))
         }
         return stages.map(\.recipe)
+    }
+
+    /// A finished stage, whose run has the recipe's name as its id.
+    private func stage(_ recipe: String, isPromoted: Bool = true) throws -> ImprovementResult.Stage {
+        let json = """
+            {"recipe":"\(recipe)","source":"","runID":"\(recipe)","isPromoted":\(isPromoted),"reason":"","n":100,"before":0.1,"after":0.5,\
+            "seconds":1,"command":""}
+            """
+        return try JSONDecoder().decode(ImprovementResult.Stage.self, from: Data(json.utf8))
+    }
+
+    @Test("exported problems come from the kept stages, and from a refused one only if it is named")
+    func keptRuns() throws {
+        let stages = [try stage("sft", isPromoted: false), try stage("hard-em"), try stage("grpo", isPromoted: false)]
+        #expect(stages.keptRuns(upTo: "grpo", evenIfRefused: false) == ["hard-em"])
+        #expect(stages.keptRuns(upTo: "grpo", evenIfRefused: true) == ["hard-em", "grpo"])
+        #expect(stages.keptRuns(upTo: "sft", evenIfRefused: true) == ["sft"])
+        #expect(stages.keptRuns(upTo: "another run", evenIfRefused: true) == nil)
     }
 
     @Test("few new rows get a smaller share of a continued training", arguments: [(4_000, "0.6"), (50, "0.2"), (0, "0")])
@@ -243,7 +257,14 @@ struct StagePlannerTests {
         planner.limit = 600
         planner.isPlayed = true
         planner.choosesByValidation = true
-        #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training < 250)
+        let first = try planner.next(after: [], left: 580, gateSpent: 0).get()
+        #expect(first.training < 250 && first.settings["recipe.sequencesPerStep"] == "8")
+        func leastGain() throws -> String? {
+            try planner.next(after: [try stage("sft")], left: 400, gateSpent: 25).get().settings["gate.minimumImprovement"]
+        }
+        #expect(try leastGain() == nil, "its gate reads so few goals that a tie is kept")
+        planner.costs = RowCosts(forward: 0.04, promptTokens: 15, responseTokens: 80, limit: 129, space: .open)
+        #expect(try leastGain() == "0.0001")
     }
 
     @Test("questions are written for few queries if the time allows, and the given answers alone are learned if that is refused")

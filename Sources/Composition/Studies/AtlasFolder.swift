@@ -57,8 +57,9 @@ public struct AtlasFolder: Sendable {
         let stored = try records(), records = try stored.map { try $0.judgedAnew() }
         let users = try found(UsersRecord.self, in: AtlasPage.usersFile)
         let runs = try found([DefaultRun].self, in: AtlasPage.runsFile) ?? []
+        let figures = try found([RealModelFigure].self, in: RealModelFigure.file) ?? []
         for (record, before) in zip(records, stored) where record != before { try write(record) }
-        for file in try AtlasFile.all(for: records, users: users, runs: runs, folder: folder, page: page) {
+        for file in try AtlasFile.all(for: records, users: users, runs: runs, figures: figures, folder: folder, page: page) {
             try disk.createDirectory(file.url.deletingLastPathComponent())
             try disk.writeAtomically(Data(file.text.utf8), to: file.url)
         }

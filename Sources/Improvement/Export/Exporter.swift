@@ -73,7 +73,10 @@ struct Exporter {
             }
         }
         if let problems {
-            let file = try WrittenProblemFile(of: run, in: store)
+            let stages = (improvement?.stages ?? []).map(\.summary)
+            // The last stage of an improvement is often a refused one, whose problems count only if its own id names it.
+            let sources = stages.keptRuns(upTo: run.id, evenIfRefused: request.run != "last") ?? [run.id]
+            let file = try WrittenProblemFile(of: run, from: sources.filter(Set(try store.allRunIDs()).contains), in: store)
             try SystemDisk().writeAtomically(file.data, to: problems.url)
             (summary.problems, summary.problemCount) = (problems.destination.path, file.count)
         }

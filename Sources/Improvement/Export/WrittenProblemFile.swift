@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import Reports
 import RunStore
 import Systems
 import Texts
@@ -16,13 +17,21 @@ struct WrittenProblemFile {
 
     /// Reads the problems of all generations that passed the safety checks and were not rolled back by hand.
     ///
+    /// A question that several generations answered has only the rows of the last.
+    /// - Parameter sources: The ids of the runs that are read, the oldest first.
     /// - Throws: `BadInput` if there are none, or the store's errors.
-    init(of run: RunOverview, in store: RunStore) throws {
-        rows = try store.companions(of: run.id).filter(\.holdsWrittenProblems).sorted { $0.generation < $1.generation }.flatMap { kept in
-            try JSONDecoder().decode([WrittenProblem].self, from: Data(try store.snapshot(of: kept).weights)).map {
-                Self.row($0, of: kept.generation)
-            }
+    init(of run: RunOverview, from sources: [String], in store: RunStore) throws {
+        let generations = try sources.flatMap { id in
+            try store.companions(of: id).filter(\.holdsWrittenProblems).sorted { $0.generation < $1.generation }
         }
+        var latest: [(id: Problem.ID, row: JSONNode)] = []
+        for kept in generations {
+            let problems = try JSONDecoder().decode([WrittenProblem].self, from: Data(try store.snapshot(of: kept).weights))
+            let answered = Set(problems.filter { $0.label != nil }.map(\.id))
+            latest.removeAll { answered.contains($0.id) }
+            latest += problems.map { ($0.id, Self.row($0, of: kept.generation)) }
+        }
+        rows = latest.map(\.row)
         guard rows.isEmpty else { return }
         throw BadInput(
             "--problems: run \(run.id) has kept no written problems; if its recipe writes some, as self-instruct does, its report "
@@ -48,5 +57,13 @@ struct WrittenProblemFile {
         let stated: [JSONNode?] = [fields["answer"], fields[WrittenProblem.equationField]]
         if !stated.contains(.string(label.solution.withoutOuterSpace)) { fields["solution"] = .string(label.solution) }
         return .object(fields)
+    }
+}
+
+extension [ImprovementResult.Stage] {
+    /// The ids of the kept stages up to the one with this id; nil if there is no such stage.
+    func keptRuns(upTo runID: String, evenIfRefused: Bool) -> [String]? {
+        guard let last = firstIndex(where: { $0.runID == runID }) else { return nil }
+        return self[...last].filter { $0.isPromoted || evenIfRefused && $0.runID == runID }.map(\.runID)
     }
 }

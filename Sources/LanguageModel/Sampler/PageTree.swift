@@ -131,15 +131,3 @@ struct PageTree<Page> {
         (nodes[older].newer, nodes[newer].older) = (newer, older)
     }
 }
-
-extension Sequence<Int32> {
-    /// How many tokens it begins with that another sequence begins with too.
-    func commonPrefixCount(with other: some Sequence<Int32>) -> Int {
-        var count = 0
-        for (one, another) in zip(self, other) {
-            guard one == another else { break }
-            count += 1
-        }
-        return count
-    }
-}

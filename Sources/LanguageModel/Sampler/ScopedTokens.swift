@@ -1,3 +1,5 @@
+import Tensors
+
 /// A partition of a prefix cache, which begins at a position of a sequence.
 package struct PrefixScope: Sendable, Hashable {
     /// The bytes that identify it; the cache keeps them as long as the page in which it begins.

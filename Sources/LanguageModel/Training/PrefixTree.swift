@@ -32,12 +32,11 @@ struct PrefixTree {
     /// The sequences that have targets, in at most `limit` trees of about equal work.
     static func shards(of sequences: [ScoringSequence], limit: Int) -> [PrefixTree] {
         // The last target predicts nothing, so it need not pass through the model.
-        let inputs = sequences.map { $0.context + $0.targets.dropLast() }
-        let order = sequences.indices.filter { !sequences[$0].targets.isEmpty }.sorted { inputs[$0].lexicographicallyPrecedes(inputs[$1]) }
-        let shared = [0] + zip(order, order.dropFirst()).map { inputs[$0].commonPrefixCount(with: inputs[$1]) }
-        let quota = (zip(order, shared).reduce(0) { $0 + inputs[$1.0].count - $1.1 } + limit - 1) / limit
+        let inputs: [[Int32]] = sequences.map { $0.targets.isEmpty ? [] : $0.context + $0.targets.dropLast() }
+        let order = inputs.prefixOrder.filter { !sequences[$0.place].targets.isEmpty }
+        let quota = (order.reduce(0) { $0 + inputs[$1.place].count - $1.shared } + limit - 1) / limit
         var (trees, path, done) = ([PrefixTree](), [(branch: Int, row: Int)](), 0)
-        for (member, common) in zip(order, shared) {
+        for (member, common) in order {
             let (sequence, added) = (sequences[member], inputs[member].count - common)
             // A new tree reads the common beginning again, so it begins only if that costs little.
             let begins = trees.count < limit && done + added / 2 >= trees.count * quota && common <= max(added, quota / 4)

@@ -46,10 +46,8 @@ extension Trainer {
         let tokens_N: [[Int32]] = sequences.map { $0.context + $0.targets }
         var trees: [[Int]] = []
         var load = 0
-        // In lexicographic order a sequence shares its longest prefix with its predecessor.
-        for place in sequences.indices.sorted(by: { tokens_N[$0].lexicographicallyPrecedes(tokens_N[$1]) }) {
+        for (place, shared) in tokens_N.prefixOrder {
             let tokens = tokens_N[place]
-            let shared: Int = trees.last?.last.map { tokens_N[$0].commonPrefixCount(with: tokens) } ?? 0
             // Attention's backward pass holds gradients for the whole path of each sequence, so none is free.
             let added = max(tokens.count - shared, tokens.count / 16)
             if trees.isEmpty || load + added > tokenLimit {

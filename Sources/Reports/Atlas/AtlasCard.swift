@@ -13,18 +13,23 @@ public enum AtlasCard {
     /// - Parameters:
     ///   - page: The relative link from the card to the Atlas page; the plots are in a folder beside that page.
     ///   - runs: Runs with default settings; the card reports that of its own recipe.
+    ///   - figures: Results on real models; the card reports those of its own system.
     /// - Throws: `UnknownStudy` if the record's system is not in the catalogue.
-    public static func markdown(_ record: StudyRecord, page: String, runs: [DefaultRun] = []) throws(UnknownStudy) -> String {
+    public static func markdown(
+        _ record: StudyRecord, page: String, runs: [DefaultRun] = [], figures: [RealModelFigure] = []
+    ) throws(UnknownStudy) -> String {
         let system = try record.system()
+        let real: [String] = figures.filter { $0.system == record.slug }.map(\.section)
+        let useAndResults: [String] = [ownUse(system)] + real + [result(record, page: page)]
         var parts = [head(record, system)]
         // A study without a language model has its own world, in which no run can take place.
         if let recipe = system.recipe, !record.model.weightsHash.isEmpty {
             parts.append(run(record, system))
             if let own = runs.first(where: { $0.recipe == record.slug }) { parts.append(own.sentence) }
-            parts += [ownUse(system), result(record, page: page)]
+            parts += useAndResults
             parts += [departures(recipe), settings(recipe, in: record.recipeArm), metrics(record)]
         } else {
-            parts += ["## Run it\n\n```sh\n\(record.command)\n```", ownUse(system), result(record, page: page)]
+            parts += ["## Run it\n\n```sh\n\(record.command)\n```"] + useAndResults
             if let recipe = system.recipe { parts.append(departures(recipe)) }
         }
         return parts.joined(separator: "\n\n") + "\n"

@@ -15,7 +15,7 @@ public struct AtlasFile: Sendable, Hashable {
     ///   - page: The page of verdicts, in the same form. The plots go into a folder beside it.
     /// - Throws: `UnknownStudy` if a record's system is not in the catalogue.
     public static func all(
-        for records: [StudyRecord], users: UsersRecord?, runs: [DefaultRun], folder: URL, page: URL
+        for records: [StudyRecord], users: UsersRecord?, runs: [DefaultRun], figures: [RealModelFigure] = [], folder: URL, page: URL
     ) throws(UnknownStudy) -> [AtlasFile] {
         let pageFolder = page.deletingLastPathComponent()
         let plots = records.flatMap(AtlasPage.plots) + [users.flatMap(AtlasPage.plot)].compactMap(\.self)
@@ -25,7 +25,9 @@ public struct AtlasFile: Sendable, Hashable {
             files.append(AtlasFile(url: url, text: try text(link(from: url.deletingLastPathComponent(), to: page))))
         }
         for record in records {
-            try add(AtlasCard.name(record)) { page throws(UnknownStudy) in try AtlasCard.markdown(record, page: page, runs: runs) }
+            try add(AtlasCard.name(record)) { page throws(UnknownStudy) in
+                try AtlasCard.markdown(record, page: page, runs: runs, figures: figures)
+            }
         }
         if let users { try add(AtlasPage.usersPage) { AtlasPage.markdown(users, page: $0) } }
         if !runs.isEmpty { try add(AtlasPage.runsPage) { AtlasPage.markdown(runs, page: $0) } }

@@ -77,8 +77,7 @@ public struct PseudoLabels: Recipe {
         let secondView = try await SecondView(in: workshop)
         var confidences: [String: [Double]] = [:]
         try await workshop.fineTune(by: settings.plan) { step in
-            var questions = unlabelled.next(settings.problemsPerStep).map(\.question)
-            if questions.isEmpty { questions = try await workshop.problems(settings.problemsPerStep).map(\.question) }
+            let questions = try await workshop.questions(unlabelled.next(settings.problemsPerStep), orElse: settings.problemsPerStep)
             let groups = try await workshop.unjudgedResponses(
                 to: questions, count: settings.samplesPerProblem, key: workshop.seed("label", step))
             let labels = try zip(questions, groups).compactMap { try label(of: $0, among: $1, secondView: secondView, in: workshop) }
@@ -111,6 +110,13 @@ public struct PseudoLabels: Recipe {
         return Label(
             example: TrainingExample(SpanSample(question: question, spans: turns.map { Span($0) })), confidence: confidences[best],
             group: second == nil ? "" : answers[best] ?? "")
+    }
+}
+
+extension Workshop {
+    /// The questions of problems without an answer; if there are none, those of `count` training problems.
+    func questions(_ unlabelled: [Problem], orElse count: Int) throws -> [Question] {
+        try (unlabelled.isEmpty ? problems(count) : unlabelled).map(\.question)
     }
 }
 

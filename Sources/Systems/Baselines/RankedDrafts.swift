@@ -59,9 +59,8 @@ package struct RankedDrafts: Recipe {
         let coverage = PromptCoverage(of: await workshop.givenResponses(Workshop.mostReplayed))
         var latest: [Problem.ID: WrittenProblem] = [:]
         try await workshop.fineTune(by: settings.plan) { step in
-            var problems = unanswered.next(settings.problemsPerStep)
-            if problems.isEmpty { problems = try await workshop.problems(settings.problemsPerStep) }
-            let rows = try await bestDrafts(for: problems.map(\.question), by: coverage, in: workshop)
+            let questions = try await workshop.questions(unanswered.next(settings.problemsPerStep), orElse: settings.problemsPerStep)
+            let rows = try await bestDrafts(for: questions, by: coverage, in: workshop)
             for row in rows { latest[row.id] = row }
             let replayed = try await workshop.givenAnswers(to: given.next(settings.replayedPerStep))
             return (try rows.compactMap { try $0.lesson(for: workshop.policy) } + replayed).shuffled(by: workshop.seed("batch", step))

@@ -22,9 +22,9 @@ package struct PromptCoverage: Sendable {
 
     package init(of given: [(prompt: String, response: String)]) {
         var counts: [String: (asked: Int, repeated: Int)] = [:]
-        for (prompt, response) in given {
-            let said = Self.words(of: response)
-            for word in Self.words(of: prompt) {
+        let words: [(asked: Set<String>, said: Set<String>)] = given.map { (Self.words(of: $0.prompt), Self.words(of: $0.response)) }
+        for (asked, said) in words {
+            for word in asked {
                 counts[word, default: (0, 0)].asked += 1
                 counts[word, default: (0, 0)].repeated += said.contains(word) ? 1 : 0
             }
@@ -33,19 +33,20 @@ package struct PromptCoverage: Sendable {
         let shares: [Double] = counts.values.map { Double($0.repeated) / Double($0.asked) }.sorted()
         self.counts = counts
         repeatedShare = shares.reduce(0, +) / Double(max(1, shares.count))
-        ownShare = given.map { Self.ownShare(of: $0.response, beside: $0.prompt) }.reduce(0, +) / Double(max(1, given.count))
+        ownShare = words.map { Self.ownShare(of: $0.said, beside: $0.asked) }.reduce(0, +) / Double(max(1, given.count))
         let ratios: [Double] = given.map { Double($0.response.count) / Double(max(1, $0.prompt.count)) }.sorted()
         lengthRatio = ratios.isEmpty ? 0 : ratios[9 * ratios.count / 10]
     }
 
     /// The coverage of a prompt by a text, 0…1; 0 for a copy of the prompt and for a long text, which would otherwise always win.
     func of(_ prompt: String, by text: String) -> Double {
-        if Self.ownShare(of: text, beside: prompt) < ownShare / 3 { return 0 }
         if Double(text.count) > lengthRatio * Double(prompt.count) { return 0 }
         let said = Self.words(of: text)
-        let asked: [String] = Self.words(of: prompt).sorted()
-        let whole: Double = asked.map { max(0, weight(of: $0)) }.reduce(0, +)
-        let covered: Double = asked.filter(said.contains).map(weight).reduce(0, +)
+        let asked = Self.words(of: prompt)
+        if Self.ownShare(of: said, beside: asked) < ownShare / 3 { return 0 }
+        let ordered: [String] = asked.sorted()
+        let whole: Double = ordered.map { max(0, weight(of: $0)) }.reduce(0, +)
+        let covered: Double = ordered.filter(said.contains).map(weight).reduce(0, +)
         return whole > 0 ? max(0, covered / whole) : 0
     }
 
@@ -55,9 +56,8 @@ package struct PromptCoverage: Sendable {
         return (Double(repeated) + repeatedShare) / Double(asked + 1) - 0.25
     }
 
-    private static func ownShare(of text: String, beside prompt: String) -> Double {
-        let said = words(of: text)
-        return Double(said.subtracting(words(of: prompt)).count) / Double(max(1, said.count))
+    private static func ownShare(of said: Set<String>, beside asked: Set<String>) -> Double {
+        Double(said.subtracting(asked).count) / Double(max(1, said.count))
     }
 
     /// The folded words; a name of a field such as `priceRange` counts as two.

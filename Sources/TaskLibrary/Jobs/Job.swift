@@ -222,7 +222,10 @@ package struct Job: Sendable, Hashable {
     }
 
     /// The fewest rows without a response that are worth self-teaching; fewer would hardly change a model.
-    package static func fewestIncomplete(besides given: Int) -> Int { max(16, given / 4) }
+    package static let fewestIncomplete = 16
+
+    /// The same beside so many given responses.
+    package static func fewestIncomplete(besides given: Int) -> Int { max(fewestIncomplete, given / 4) }
 
     /// Whether some rows offer tools.
     package var hasTools: Bool { rows.contains { $0.conversation?.tools != nil } }

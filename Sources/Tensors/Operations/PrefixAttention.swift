@@ -20,12 +20,9 @@ package struct PackedPrefixes: Sendable {
     /// Packs sequences.
     package init(_ sequences: [[Int32]]) {
         paths = sequences.map { _ in [] }
-        // In lexicographic order a sequence shares its longest prefix with its predecessor.
-        let order = sequences.indices.sorted { sequences[$0].lexicographicallyPrecedes(sequences[$1]) }
         var previous: Int?
-        for index in order {
+        for (index, shared) in sequences.prefixOrder {
             let sequence = sequences[index]
-            let shared = previous.map { zip(sequences[$0], sequence).prefix { $0 == $1 }.count } ?? 0
             let rows = tokens.count..<tokens.count + sequence.count - shared
             paths[index] = (previous.map { paths[$0].prefix(shared) } ?? []) + Array(rows)
             tokens += sequence[shared...]

@@ -1,4 +1,5 @@
 import Randomness
+import Tensors
 import Testing
 
 @testable import LanguageModel

@@ -1,0 +1,57 @@
+import Autodidact
+import Foundation
+
+/// The result of a system on a real model and public rows, as `Scripts/bench-candidates` records it.
+public struct RealModelFigure: Sendable, Hashable, Decodable {
+    /// Another method at the same cost, with the system's lead over it and the ends of that lead's 95 % interval, in points.
+    struct Rival: Sendable, Hashable, Decodable {
+        let name: String
+        let accuracy: Double
+        let lead: Double
+        let low: Double
+        let high: Double
+    }
+
+    /// The system's slug.
+    let system: String
+    /// The recipe or solver, with the settings that were measured.
+    private let variant: String
+    private let model: String
+    /// The rows, and the cost of each method, in words.
+    private let data: String
+    private let cost: String
+    /// `validation` or `test`.
+    private let split: String
+    private let n: Int
+    private let seeds: Int
+    /// The accuracy in per cent.
+    private let accuracy: Double
+    private let baseline: Rival
+    /// The best method that is none of the published systems.
+    private let plain: Rival
+
+    /// The path of the record, relative to the folder of the Atlas.
+    package static let file = "use/candidates.json"
+
+    /// The section of the system's card.
+    var section: String {
+        """
+        ## Result on a real model
+
+        With \(model), `\(variant)` reached \(String(format: "%.1f", accuracy)) % on \(data). Each method had \(cost). The figures are \
+        from \(n) \(split) rows and \(counted(seeds, "seed")), with 95 % intervals \
+        ([method](../Scripts/improving/TEACHING.md#published-systems)).
+
+        - The system \(baseline.outcome) its tuned baseline, \(baseline.figures).
+        - It \(plain.outcome) the best plain method, \(plain.figures).
+        """
+    }
+}
+
+extension RealModelFigure.Rival {
+    fileprivate var outcome: String { low > 0 ? "**leads**" : high < 0 ? "**loses to**" : "is within the noise of" }
+
+    fileprivate var figures: String {
+        "`\(name)`: " + String(format: "%+.1f points [%.1f, %.1f] against %.1f %%", lead, low, high, accuracy).replacing("-", with: "−")
+    }
+}
