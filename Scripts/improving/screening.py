@@ -42,7 +42,7 @@ class Draw:
         self.name = f"{name}-{suffix}"
         self.tasks: Path = options.work.resolve() / f"{self.trial.setting}-{suffix}"
         SETTINGS[self.trial.setting].write(TAUGHT, seed, options.tasks, self.tasks, self.trial.validation_share if validates else 0)
-        self.folder = self.tasks / digest(self.job, self.tasks)
+        self.folder: Path = self.tasks / digest(self.job, self.tasks)
         self.conditions = f"{self.trial.budget}, rows {self.folder.name}"
         self.record = Record(options.record)
 
@@ -226,7 +226,8 @@ class Screening:
 
 
 def table(figures: list[Figure]) -> str:
-    lines = ["| system | rows | seeds | accuracy | lead over its tuned baseline | over the best plain method |", "|---|---|--:|--:|---|---|"]
+    lines = ["| system | rows | seeds | accuracy | lead over its tuned baseline | over the best plain method |"]
+    lines.append("|---|---|--:|--:|---|---|")
     for figure in figures:
         leads = [f"{each.lead:+.1f} [{each.low:.1f}, {each.high:.1f}], `{each.name}`" for each in (figure.baseline, figure.plain)]
         cells = [f"`{figure.system}`", f"{figure.n}, {figure.split}", str(figure.seeds), f"{figure.accuracy:.1f}", *leads]

@@ -70,7 +70,7 @@ extension CommandLineTests {
 
                 let both = rows.filter { $0.contains("equation") } + found
                 try SumsFile.write(in: place, named: "both.jsonl", both)
-                let check = try await Self.run("check both.jsonl", in: place)
+                let check = try await place.run("check", "both.jsonl")
                 #expect(check.output.contains("calculation, accepts \(both.count) of \(both.count) answers"), "\(check)")
             }
         }
