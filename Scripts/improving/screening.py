@@ -215,7 +215,7 @@ class Screening:
             variant=own,
             model=self.validation.job.model.rpartition("/")[2],
             data=self.trial.data,
-            cost=f"{self.trial.budget}; {self.trial.uncounted}",
+            cost=f"{self.trial.budget}; {self.trial.caveat}",
             split="validation" if draws == [self.validation] else "test",
             n=len(means[own]),
             seeds=len(draws),

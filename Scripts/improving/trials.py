@@ -16,9 +16,9 @@ class Trial:
     """
 
     setting: str
-    # The rows, and the work that the budget leaves out, as the cards name them.
+    # The rows, and the ways in which the comparison is not equal, as the cards name them.
     data: str
-    uncounted: str
+    caveat: str
     baseline: tuple[str, ...]
     plain: tuple[str, ...]
     candidates: dict[str, tuple[str, ...]]
@@ -40,7 +40,7 @@ TRIALS = {
     "results": Trial(
         "geography",
         data="GeoQuery with 100 given queries, and only results for the other rows",
-        uncounted="the queries that `hard-em` tries are not counted",
+        caveat="the queries that `hard-em` tries are not counted, and only the baselines' learning rates were tuned",
         tokens=120_000,
         baseline=(
             *varied("online-rft:practisesSolved=false,replayedPerStep=1", "learningRate", 1e-4, 3e-4, 1e-3),
@@ -53,7 +53,7 @@ TRIALS = {
     "repairs": Trial(
         "geography",
         data="GeoQuery with 100 given queries, where a query passes the check if it returns a value",
-        uncounted="repairs and checks are not counted",
+        caveat="repairs and checks are not counted",
         baseline=varied("critic-search:attempts=4", "temperature", 0.2, 0.5, 0.8),
         plain=("direct", "vote:attempts=4"),
         candidates={"lyra": ("repair:{critic-search}", "repair:{critic-search},corrections=0")},
