@@ -51,7 +51,8 @@ class Draw:
 
     def measure(self, variants: Iterable[str]) -> None:
         """Measures those of the variants that the record lacks."""
-        missing = [variant for variant in dict.fromkeys(variants) if variant not in self.measured()]
+        measured = self.measured()
+        missing = [variant for variant in dict.fromkeys(variants) if variant not in measured]
         if self.trial.tokens == 0:
             for variant in missing:
                 self.solve(variant)
@@ -203,7 +204,8 @@ class Screening:
 
     def figure(self, system: str, variants: list[str], draws: list[Draw]) -> Figure:
         """The means over the seeds; the intervals resample rows, and keep the seeds fixed."""
-        means: dict[str, Any] = {variant: np.mean([draw.measured()[variant] for draw in draws], axis=0) for variant in variants}
+        measured = [draw.measured() for draw in draws]
+        means: dict[str, Any] = {variant: np.mean([scores[variant] for scores in measured], axis=0) for variant in variants}
         own, baseline, plain = variants
 
         def rival(variant: str) -> Rival:
