@@ -98,6 +98,25 @@ struct CompareTests {
         #expect(result.failures.isEmpty && result.n == 12 && result.command.contains("--env"), "\(result.text())")
     }
 
+    @Test("the words with which all episodes begin are not counted")
+    func sharedOpening() async throws {
+        let opening = "1+2+3+4+5+6+7+8+9+"
+        let program = """
+            import json, sys
+            for line in sys.stdin:
+                request = json.loads(line)
+                seed = request.get("row", {}).get("seed", 0)
+                print(json.dumps({"observation": "\(opening)%d" % seed} if request["type"] == "reset" else {}), flush=True)
+            """
+        var task = TaskRequest(try scratch.write("goals.jsonl", (0..<150).map { "{\"seed\": \($0)}" }), maximumTokens: 2)
+        task.harness = Harness(environment: "python3 -S \(try scratch.write("game.py", [program]))")
+        let request = CompareRequest(["grpo", "online-rft"], task: task, model: "seedling")
+        let shared = try await ProgramHost.with(.sandbox, in: environment()) { host in
+            try await Arena(request, of: try LineUp(request), host: host).sharedPrefix.count
+        }
+        #expect(shared >= opening.count)
+    }
+
     @Test("recipes of notes compete within the tokens")
     func notes() async throws {
         let file = try scratch.write("desks.csv", ["text,label"] + DeskEndpoint.rows.map { "\($0.text),\($0.desk)" })

@@ -125,8 +125,28 @@ struct Arena {
         preferences = try Self.preferences(of: request, for: lineUp, job: task.prepared?.preferences)
         teacher = try await taught?.policy(for: task, levels: request.levels, instruction: instruction, settings: backend, host: host)
         testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock)
-        let prompts = try testRows.prefix(ComparisonBudget.fewestRows).map { [policy] in try policy.prompt(asking: $0.question) }
-        sharedPrefix = prompts.dropFirst().reduce(prompts[0]) { zip($0, $1).prefix { $0 == $1 }.map(\.0) }
+        sharedPrefix = try await Self.sharedPrefix(of: testRows.prefix(ComparisonBudget.fewestRows), in: task.family, for: policy)
+    }
+
+    /// The tokens with which the prompts of some problems begin; those of episodes include an agent's system message and the tools.
+    private static func sharedPrefix(of problems: ArraySlice<Problem>, in family: any TaskFamily, for policy: any Policy) async throws
+        -> [TokenID]
+    {
+        var shared: [TokenID]?
+        for problem in problems {
+            let prompt: [TokenID]
+            if family.harness == nil {
+                prompt = try policy.prompt(asking: problem.question)
+            } else {
+                let state = try await InteractionState(starting: problem, environment: family.environment(for: problem), policy: policy)
+                await state.close()
+                prompt = state.prompt
+            }
+            // An episode may end before it calls the model.
+            if prompt.isEmpty { continue }
+            shared = Array(prompt.prefix(prompt.commonPrefixCount(with: shared ?? prompt)))
+        }
+        return shared ?? []
     }
 
     /// Undoes all training.

@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Synchronization
+import Tensors
 import Texts
 
 /// A counter of the tokens that pass through a recipe's models, which throws `BudgetSpent` before a call beyond its limit.
@@ -45,7 +46,7 @@ final class TokenMeter: Sendable {
         return groups
     }
 
-    private func unshared(_ context: [TokenID]) -> Int { context.count - zip(context, prefix).prefix { $0 == $1 }.count }
+    private func unshared(_ context: [TokenID]) -> Int { context.count - context.commonPrefixCount(with: prefix) }
 
     private func admit(_ more: Int) throws(BudgetSpent) {
         if more > limit - tokens { throw BudgetSpent(.tokens) }
