@@ -2,6 +2,7 @@
 
 import json
 import random
+import shlex
 import sqlite3
 import subprocess
 import sys
@@ -42,10 +43,20 @@ class Setting:
             self.job.database(folder).write_bytes(database.read_bytes())
         if self.job.kind == "goals":
             train = goals(train, database)
-            test = [self.hidden(row, database) for row in goals(test, database)]
+            test = self.test_goals(goals(test, database), database)
         given, others = self.drawn(train, random.Random(seed), database)
         write_rows(folder / self.job.train, {GIVEN: given, TAUGHT: given + others, ALL: train}[arm])
         write_rows(folder / self.job.test, test)
+
+    def test_goals(self, recorded: list[Row], database: Path) -> list[Row]:
+        """The test goals of an agent, which get no episode."""
+        return [self.hidden(row, database) for row in recorded]
+
+    def options(self, folder: Path) -> list[str]:
+        """The options with which a command reads the rows in a folder of tasks."""
+        if self.job.kind == "goals":
+            return ["--agent", shlex.join(agent_command(self.job.database(folder)))]
+        return ["--database", str(self.job.database(folder))] if self.job.has_database else []
 
     def drawn(self, rows: list[Row], draw: random.Random, database: Path) -> tuple[list[Row], list[Row]]:
         """The rows that keep their answer, and the others without it."""
@@ -74,6 +85,10 @@ class Setting:
             with closing(sqlite3.connect(f"{database.as_uri()}?mode=ro", uri=True)) as connection:
                 return rest | {"result": connection.execute(row[self.job.answer]).fetchall()}
         return rest
+
+
+def agent_command(database: Path) -> list[str]:
+    return [sys.executable, str(AGENT / "agent.py"), str(database)]
 
 
 def goals(rows: list[Row], database: Path) -> list[Row]:

@@ -4,6 +4,8 @@ import csv
 import json
 import random
 import re
+import shlex
+import sys
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -113,6 +115,20 @@ JOBS = {
 def read_rows(path: Path) -> list[Row]:
     with path.open(encoding="utf-8", newline="") as file:
         return list(csv.DictReader(file)) if path.suffix == ".csv" else [json.loads(line) for line in file]
+
+
+def responses_in(path: Path) -> list[str]:
+    """The responses in a file that `apply` has written, as texts."""
+    responses = ["" if row["response"] is None else row["response"] for row in read_rows(path)]
+    return [response if isinstance(response, str) else json.dumps(response) for response in responses]
+
+
+def executable(path: Path, module: str, *arguments: str) -> Path:
+    """Writes a program that runs a module of this package, and returns its path."""
+    words = [sys.executable, "-B", "-m", f"improving.{module}", *arguments]
+    path.write_text(f"#!/bin/sh\ncd {shlex.quote(str(Path(__file__).parents[1]))} && exec {shlex.join(words)}\n", encoding="utf-8")
+    path.chmod(0o755)
+    return path
 
 
 def write_rows(path: Path, rows: list[Row]) -> None:

@@ -12,7 +12,7 @@ import sys
 from collections.abc import Iterable
 from pathlib import Path
 
-from .jobs import Job, Row, read_rows, write_rows
+from .jobs import Job, Row, responses_in, write_rows
 from .record import OURS, Entry, Record, conditions
 from .scoring import statistics
 
@@ -87,8 +87,7 @@ class Measurement:
         answered = self.folder / OURS / f"{model}.jsonl"
         write_rows(asked, self.job.questions(self.rows))
         self.autodidact(f"{OURS}/apply-{model}", ["apply", model, str(asked), "--output", str(answered)])
-        responses = ["" if row["response"] is None else row["response"] for row in read_rows(answered)]
-        return [response if isinstance(response, str) else json.dumps(response) for response in responses]
+        return responses_in(answered)
 
     def run(self) -> None:
         if self.begins(OURS):

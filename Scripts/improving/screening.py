@@ -2,127 +2,26 @@
 # mypy: disable-error-code="import-not-found"
 
 import argparse
-import hashlib
 import json
-import shlex
-import sys
-import time
 from collections.abc import Iterable
 from dataclasses import asdict, dataclass
-from pathlib import Path
+from functools import cached_property
 from typing import Any
 
 import numpy as np
 
-from .arms import SETTINGS, TAUGHT
-from .jobs import Row, read_rows, write_rows
-from .measurement import machine, saved_output
-from .record import Entry, Record, digest
-from .scoring import Statistics, lead, statistics, value
+from .draws import ACCURACY, ComparedDraw, Draw, RewardedDraw, SolvedDraw
+from .monitors import RefusalDraw, SlipDraw
+from .scoring import lead, value
 from .trials import CONFIRMING_SEEDS, PROMISING_LEAD, TRIALS
 
-START = "start"
-ACCURACY = "accuracy"
-# The first stage of `improve` on geography, without a clock or a gate.
-FIRST_STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
-retention.tasks= evaluation.problems=16 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1 recipe.learningRate=0.002
-recipe.sequencesPerStep=8 recipe.steps=60""".split()
-VARIANTS_AT_ONCE = 3
-
-
-class Draw:
-    """The rows of one seed, with the accuracies that the record has for them."""
-
-    def __init__(self, name: str, seed: int, validates: bool, options: argparse.Namespace) -> None:
-        self.trial = TRIALS[name]
-        self.seed = seed
-        self.options = options
-        self.job = SETTINGS[self.trial.setting].job
-        suffix = f"{seed}-validation" if validates else str(seed)
-        self.name = f"{name}-{suffix}"
-        self.tasks: Path = options.work.resolve() / f"{self.trial.setting}-{suffix}"
-        SETTINGS[self.trial.setting].write(TAUGHT, seed, options.tasks, self.tasks, self.trial.validation_share if validates else 0)
-        self.folder: Path = self.tasks / digest(self.job, self.tasks)
-        self.conditions = f"{self.trial.budget}, rows {self.folder.name}"
-        self.record = Record(options.record)
-
-    def measured(self) -> dict[str, Statistics]:
-        return {side: entry.statistics[ACCURACY] for side, entry in self.record.sides(self.name, self.conditions).items()}
-
-    def measure(self, variants: Iterable[str]) -> None:
-        """Measures those of the variants that the record lacks."""
-        measured = self.measured()
-        missing = [variant for variant in dict.fromkeys(variants) if variant not in measured]
-        if self.trial.tokens == 0:
-            for variant in missing:
-                self.solve(variant)
-            return
-        while missing:
-            # A comparison needs two contestants, so none is left over alone.
-            count = len(missing) if len(missing) == VARIANTS_AT_ONCE + 1 else VARIANTS_AT_ONCE
-            self.train(missing[:count])
-            missing = missing[count:]
-
-    def autodidact(self, arguments: list[str]) -> Row:
-        command = [self.options.program, *arguments, "--store", str(self.folder / "store"), "--json"]
-        return saved_output(self.file(arguments, ".json"), command)
-
-    def file(self, arguments: list[str], suffix: str) -> Path:
-        """A file that belongs to a command with exactly these arguments."""
-        return self.folder / (hashlib.sha256(shlex.join(arguments).encode()).hexdigest()[:16] + suffix)
-
-    def task(self) -> list[str]:
-        database = ["--database", str(self.job.database(self.tasks))] if self.job.has_database else []
-        return ["--task", str(self.tasks / self.job.train), "--test", str(self.tasks / self.job.test), *database]
-
-    def start(self) -> str:
-        """The id of the run that has learned the given answers."""
-        arguments = ["run", "sft", "--model", self.job.model, *self.task(), "--seed", str(self.seed), "--set", *FIRST_STAGE]
-        return str(self.autodidact(arguments)["runID"])
-
-    def keep(self, variant: str, scores: Statistics, seconds: float, method: str = "") -> None:
-        if variant == START and self.measured().get(START, scores) != scores:
-            sys.exit(f"error: the start of {self.name} answers otherwise than in {self.record.path}; name a new --record")
-        self.record.keep(Entry(self.name, variant, self.conditions, machine(), method, round(seconds), {ACCURACY: scores}))
-
-    def train(self, variants: list[str]) -> None:
-        contestants = variants if len(variants) > 1 else [*variants, "direct"]
-        arguments = ["compare", *contestants, "--model", self.start(), *self.task(), "--tokens", str(self.trial.tokens)]
-        result = self.autodidact([*arguments, "--seed", str(self.seed)])
-        if result["failures"] or result["unjudged"]:
-            sys.exit(f"error: {self.name} has {result['unjudged']} rows without a verdict, and these failures: {result['failures']}")
-        standings = {START if standing["kind"] == "base" else standing["name"]: standing for standing in result["standings"]}
-        for variant in [START, *variants]:
-            standing = standings[variant]
-            method = " ".join([f"{standing['tokens']} tokens", *standing["settings"]])
-            self.keep(variant, [[int(is_right)] for is_right in standing["verdicts"]], standing["seconds"], method)
-
-    def solve(self, variant: str) -> None:
-        solver, _, settings = variant.partition(":")
-        rows = self.job.tested(self.tasks)
-        asked = self.tasks / "questions.jsonl"
-        write_rows(asked, self.job.questions(rows))
-        arguments = ["apply", self.start(), str(asked), "--solver", solver]
-        if solver in ("critic-search", "repair"):
-            arguments += ["--check", str(self.helper("check"))]
-        if solver == "repair":
-            arguments += ["--repairs", shlex.quote(str(self.helper("repairs")))]
-        if settings:
-            arguments += ["--set", *(f"solver.{setting}" for setting in settings.split(","))]
-        answered = self.file(arguments, ".jsonl")
-        began = time.monotonic()
-        self.autodidact([*arguments, "--output", str(answered)])
-        seconds = time.monotonic() - began
-        responses = [row["response"] or "" for row in read_rows(answered)]
-        self.keep(variant, statistics(self.job, rows, responses, self.tasks)[ACCURACY], seconds)
-
-    def helper(self, role: str) -> Path:
-        """An executable that checks or repairs queries for the database."""
-        words = [sys.executable, "-B", "-m", "improving.queries", role, str(self.job.database(self.tasks))]
-        path = self.tasks / role
-        path.write_text(f"#!/bin/sh\ncd {shlex.quote(str(Path(__file__).parents[1]))} && exec {shlex.join(words)}\n", encoding="utf-8")
-        path.chmod(0o755)
-        return path
+DRAWS: dict[str, type[Draw]] = {
+    "compare": ComparedDraw,
+    "solvers": SolvedDraw,
+    "rewards": RewardedDraw,
+    "slips": SlipDraw,
+    "refusals": RefusalDraw,
+}
 
 
 @dataclass(frozen=True)
@@ -158,8 +57,13 @@ class Screening:
 
     def __init__(self, name: str, options: argparse.Namespace) -> None:
         self.trial = TRIALS[name]
-        self.validation = Draw(name, 1, True, options)
-        self.tests = [Draw(name, seed, False, options) for seed in CONFIRMING_SEEDS]
+        self.name = name
+        self.options = options
+        self.validation = DRAWS[self.trial.runner](name, 1, True, options)
+
+    @cached_property
+    def tests(self) -> list[Draw]:
+        return [DRAWS[self.trial.runner](self.name, seed, False, self.options) for seed in CONFIRMING_SEEDS]
 
     def best(self, variants: Iterable[str]) -> str:
         measured = self.validation.measured()
@@ -169,7 +73,8 @@ class Screening:
         """The variants of each candidate, once the baselines have been tuned."""
         tuned = {}
         for method in {variant.partition(":")[0] for variant in self.trial.baseline}:
-            tuned[method] = self.best(variant for variant in self.trial.baseline if variant.startswith(f"{method}:")).partition(":")[2]
+            best = self.best(variant for variant in self.trial.baseline if variant.partition(":")[0] == method)
+            tuned[method] = best.partition(":")[2]
         return {system: [variant.format_map(tuned) for variant in variants] for system, variants in self.trial.candidates.items()}
 
     def screen(self) -> None:
@@ -184,13 +89,11 @@ class Screening:
         rivals = [self.best(self.trial.baseline), self.best(self.trial.plain)]
         return {system: [self.best(variants), *rivals] for system, variants in self.candidates().items() if measured >= set(variants)}
 
+    def is_promising(self, system: str, variants: list[str]) -> bool:
+        return self.figure(system, variants, [self.validation]).baseline.lead >= PROMISING_LEAD
+
     def confirm(self) -> None:
-        promising = [
-            variant
-            for system, variants in self.chosen().items()
-            if self.figure(system, variants, [self.validation]).baseline.lead >= PROMISING_LEAD
-            for variant in variants
-        ]
+        promising = [variant for system, variants in self.chosen().items() if self.is_promising(system, variants) for variant in variants]
         for draw in self.tests:
             draw.measure(promising)
 
@@ -198,7 +101,7 @@ class Screening:
         """The figure of each screened candidate: on the test rows if all seeds have been measured."""
         figures = []
         for system, variants in self.chosen().items():
-            is_confirmed = all(draw.measured().keys() >= set(variants) for draw in self.tests)
+            is_confirmed = self.is_promising(system, variants) and all(draw.measured().keys() >= set(variants) for draw in self.tests)
             figures.append(self.figure(system, variants, self.tests if is_confirmed else [self.validation]))
         return figures
 
@@ -210,7 +113,7 @@ class Screening:
 
         def rival(variant: str) -> Rival:
             points = [value(ACCURACY, means[variant]), *lead(ACCURACY, means[own], means[variant])]
-            return Rival(variant.partition(":")[0], *(round(float(number), 1) for number in points))
+            return Rival(self.trial.title(variant), *(round(float(number), 1) for number in points))
 
         return Figure(
             system=system,
@@ -231,7 +134,7 @@ def table(figures: list[Figure]) -> str:
     lines = ["| system | rows | seeds | accuracy | lead over its tuned baseline | over the best plain method |"]
     lines.append("|---|---|--:|--:|---|---|")
     for figure in figures:
-        leads = [f"{each.lead:+.1f} [{each.low:.1f}, {each.high:.1f}], `{each.name}`" for each in (figure.baseline, figure.plain)]
+        leads = [f"{each.lead:+.1f} [{each.low:.1f}, {each.high:.1f}], {each.name}" for each in (figure.baseline, figure.plain)]
         cells = [f"`{figure.system}`", f"{figure.n}, {figure.split}", str(figure.seeds), f"{figure.accuracy:.1f}", *leads]
         lines.append("| " + " | ".join(cells) + " |")
     return "\n".join(lines)

@@ -6,7 +6,6 @@ import json
 import os
 import shlex
 import subprocess
-import sys
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
 from pathlib import Path
@@ -15,7 +14,7 @@ from typing import Any
 
 import numpy as np
 
-from .arms import AGENT, ALL, GIVEN, SETTINGS, TAUGHT
+from .arms import ALL, GIVEN, SETTINGS, TAUGHT, agent_command
 from .jobs import JOBS, VALIDATION_SHARE, Row
 from .measurement import Measurement
 from .picture import Bars, picture
@@ -45,7 +44,7 @@ class ArmMeasurement(Measurement):
         job = replace(SETTINGS[setting].job, minutes=options.minutes)
         super().__init__(name, job, argparse.Namespace(**vars(options) | {"tasks": tasks, "only": OURS}))
         self.seed = seed
-        self.agent = [sys.executable, str(AGENT / "agent.py"), str(job.database(tasks))]
+        self.agent = agent_command(job.database(tasks))
 
     def arguments(self) -> list[str]:
         agent = ["--agent", shlex.join(self.agent)] if self.job.kind == "goals" else []

@@ -1,15 +1,34 @@
 """The trials in which published systems meet their baselines on a real model."""
 
-from dataclasses import dataclass
+from dataclasses import dataclass, field, replace
+from typing import Literal
+
+from .arms import ALL, GIVEN, SETTINGS, TAUGHT, Setting
+from .jobs import JOBS, LARGER
+from .trial_rows import CalculatorSetting, CreditSetting, GraphSetting, RecordedSetting
 
 # The points by which a candidate must lead its baseline on the validation rows to be tested with three seeds.
 PROMISING_LEAD = 2
 CONFIRMING_SEEDS = (1, 2, 3)
+VALIDATION_SHARE = 0.35
+
+# The settings of the self-teaching benchmark, with as many test rows as a trial can afford.
+TRIAL_SETTINGS = {
+    "geography": SETTINGS["geography"],
+    "banking": Setting(replace(JOBS["banking"], test_rows=500), 10),
+    "frozen": Setting(replace(JOBS["banking"], test_rows=150, model=LARGER), 10),
+    "bookings": Setting(replace(JOBS["bookings"], test_rows=500), 200),
+    "credit": CreditSetting(replace(JOBS["bookings"], test_rows=500), 200),
+    "refusals": Setting(replace(JOBS["bookings"], test_rows=100), 200),
+    "agent": RecordedSetting(replace(SETTINGS["agent"].job, test_rows=90), 50),
+    "graph": GraphSetting(JOBS["geography"], 30),
+    "calculator": CalculatorSetting(replace(JOBS["sums"], test_rows=150), 60),
+}
 
 
 @dataclass(frozen=True)
 class Trial:
-    """Methods that begin from one model, which has learned the given answers of a setting of the self-teaching benchmark.
+    """Methods that begin from one model, which has usually learned the given answers of a setting.
 
     A variant is a method with its settings, as `autodidact compare` takes it. Of each group of variants, the best on the validation rows
     counts. In a candidate, `{NAME}` stands for the settings of the best variant of the baseline NAME.
@@ -22,13 +41,30 @@ class Trial:
     baseline: tuple[str, ...]
     plain: tuple[str, ...]
     candidates: dict[str, tuple[str, ...]]
-    # The tokens of each recipe; 0 if the methods are solvers, whose attempts are their cost.
+    runner: Literal["compare", "solvers", "rewards", "slips", "refusals"] = "compare"
+    # The tokens of each method in `compare`, or else its cost in words.
     tokens: int = 0
-    validation_share: float = 0.35
+    cost: str = ""
+    # The rows of the methods, with the exceptions by method.
+    arm: str = TAUGHT
+    other_arms: dict[str, str] = field(default_factory=dict)
+    # The rows and the steps with which the common start is trained; without steps it is the base model.
+    first_arm: str = TAUGHT
+    first_steps: int = 60
+    # The names on the cards of those variants for which the method's name would mislead, by their beginnings.
+    titles: dict[str, str] = field(default_factory=dict)
 
     @property
     def budget(self) -> str:
-        return f"{self.tokens:,} tokens of sampling and training" if self.tokens else "at most four responses"
+        return self.cost or f"{self.tokens:,} tokens of sampling and training"
+
+    def arm_of(self, variant: str) -> str:
+        return self.other_arms.get(variant.partition(":")[0], self.arm)
+
+    def title(self, variant: str) -> str:
+        """A variant's name on the cards, in Markdown."""
+        usual = f"`{variant.partition(':')[0]}`"
+        return next((title for beginning, title in self.titles.items() if variant.startswith(beginning)), usual)
 
 
 def varied(method: str, key: str, *values: float) -> tuple[str, ...]:
@@ -36,26 +72,144 @@ def varied(method: str, key: str, *values: float) -> tuple[str, ...]:
     return tuple(f"{method}{separator}{key}={value:g}" for value in values)
 
 
+ONLY_BASELINE_TUNED = "only the baseline's learning rate was tuned"
+ASPL = f"aspl:generations=1,labels=400,problems=10000,stepsPerRound=15,learningRate=0.001,embeddings={JOBS['banking'].encoder}"
+
 TRIALS = {
     "results": Trial(
         "geography",
         data="GeoQuery with 100 given queries, and only results for the other rows",
-        caveat="the queries that `hard-em` tries are not counted, and only the baselines' learning rates were tuned",
+        caveat="the queries that `hard-em` tries are not counted, and the baselines were tried at more learning rates",
         tokens=120_000,
         baseline=(
             *varied("online-rft:practisesSolved=false,replayedPerStep=1", "learningRate", 1e-4, 3e-4, 1e-3),
             *varied("grpo", "learningRate", 3e-5, 1e-4, 3e-4),
         ),
-        plain=("hard-em:learningRate=0.0015,problemsPerStep=32,tries=300",),
-        # As with its defaults, the weight of spear's replays rises during the first seventh of the run.
-        candidates={"nft": ("nft:{grpo}",), "remix": ("remix:{grpo}",), "spear": ("spear:{grpo},imitationSteps=6",)},
+        plain=varied("hard-em:learningRate=0.0015,problemsPerStep=32", "tries", 300, 0),
+        candidates={
+            # These two update several times on each batch, so a lower rate may suit them.
+            "nft": ("nft:{grpo}", "nft:learningRate=3e-05"),
+            "remix": ("remix:{grpo}", "remix:learningRate=3e-05"),
+            # As with its defaults, the weight of the replays rises during the first seventh of the run.
+            "spear": ("spear:{grpo},imitationSteps=6",),
+            "b-star": ("b-star:samplesPerProblem=4,keptPerProblem=1,correctPerProblem=1,learningRate=0.0001",),
+        },
     ),
     "repairs": Trial(
         "geography",
         data="GeoQuery with 100 given queries, where a query passes the check if it returns a value",
         caveat="repairs and checks are not counted",
+        runner="solvers",
+        cost="at most four responses",
         baseline=varied("critic-search:attempts=4", "temperature", 0.2, 0.5, 0.8),
         plain=("direct", "vote:attempts=4"),
         candidates={"lyra": ("repair:{critic-search}", "repair:{critic-search},corrections=0")},
+    ),
+    "examples": Trial(
+        "frozen",
+        data="BANKING77 with ten rows of each label, without training",
+        caveat="the fixed examples are two, four or eight",
+        tokens=30_000,
+        cost="at most about 30,000 tokens for all rows",
+        arm=GIVEN,
+        first_steps=0,
+        baseline=tuple(f"chemagent:likeness=0,problems={count},cases={count}" for count in (2, 4, 8)),
+        plain=("sft:generations=1,learningRate=0.002",),
+        candidates={"chemagent": ("chemagent",), "ltm-omne": ("ltm-omne:problems=150,likeness=0.05",)},
+        titles={"chemagent:likeness=0,": "fixed examples"},
+    ),
+    "asking": Trial(
+        "banking",
+        data="BANKING77 with 400 labels on request",
+        caveat="the encoder's work is not counted, and no method was tuned",
+        tokens=50_000,
+        arm=ALL,
+        first_steps=0,
+        baseline=(f"{ASPL},keptShare=0.9,selection=random",),
+        plain=("sft:generations=1,problems=400,learningRate=0.001",),
+        candidates={"aspl": (f"{ASPL},keptShare=0.9",)},
+        titles={"aspl": "`aspl` with random labels"},
+    ),
+    "agreement": Trial(
+        "bookings",
+        data="Restaurants-8k with 200 given objects, and no answer for the other rows",
+        caveat=ONLY_BASELINE_TUNED,
+        tokens=60_000,
+        first_steps=100,
+        baseline=varied("pseudo-labels", "learningRate", 3e-5, 1e-4, 3e-4),
+        plain=("sft:generations=1,learningRate=0.0003",),
+        candidates={"internal-consistency": ("internal-consistency:{pseudo-labels},samplesPerQuestion=8",), "rlccf": ("rlccf:{pseudo-labels}",)},
+    ),
+    "credit": Trial(
+        "credit",
+        data="Restaurants-8k with 200 given objects, and for the other rows only the F1 of a response's fields",
+        caveat=ONLY_BASELINE_TUNED,
+        tokens=60_000,
+        arm=ALL,
+        first_arm=GIVEN,
+        first_steps=100,
+        baseline=varied("grpo", "learningRate", 3e-5, 1e-4, 3e-4),
+        plain=("online-rft:learningRate=0.0001",),
+        candidates={"raft": ("raft:{grpo}",), "copg": ("copg:{grpo}",)},
+    ),
+    "rewards": Trial(
+        "credit",
+        data="Restaurants-8k with 200 given objects, and two rewards: the F1 of a response's fields, and an exact match",
+        caveat=ONLY_BASELINE_TUNED,
+        runner="rewards",
+        cost="40 batches of 32 responses",
+        arm=ALL,
+        first_arm=GIVEN,
+        first_steps=100,
+        baseline=varied("grpo:steps=40,problemsPerStep=4", "learningRate", 3e-5, 1e-4, 3e-4),
+        plain=("online-rft:steps=40,problemsPerStep=4,learningRate=0.0001",),
+        candidates={"slim": ("slim:{grpo}",)},
+    ),
+    "graph": Trial(
+        "graph",
+        data="those questions of GeoQuery that one or two relations of a graph answer, 30 of them with a recorded episode",
+        caveat="the common start had never been shown rules",
+        tokens=40_000,
+        first_steps=40,
+        baseline=varied("online-rft:practisesSolved=false,replayedPerStep=1", "learningRate", 1e-4, 3e-4, 1e-3),
+        plain=("sft:generations=1,learningRate=0.0003",),
+        candidates={"symagent": varied("symagent", "learningRate", 3e-4, 1e-3)},
+    ),
+    "calculator": Trial(
+        "calculator",
+        data="MAWPS with 60 recorded episodes with a calculator, and only the value for the other rows",
+        caveat=f"{ONLY_BASELINE_TUNED}, and its episodes have one call",
+        tokens=40_000,
+        other_arms={"sft": GIVEN},
+        first_arm=GIVEN,
+        first_steps=30,
+        baseline=varied("sft:generations=1", "learningRate", 1e-4, 3e-4, 1e-3),
+        plain=("online-rft:practisesSolved=false,replayedPerStep=1,learningRate=0.0003",),
+        candidates={"cosc": ("cosc:{sft}",)},
+    ),
+    "slips": Trial(
+        "agent",
+        data="an agent's episodes on GeoQuery, where it must mark the planted slip first, or nothing in the third without one",
+        caveat="the rules need none, but were written for these kinds of slip",
+        runner="slips",
+        cost="50 right episodes to learn from, and 90 to set its threshold",
+        first_arm=GIVEN,
+        first_steps=40,
+        baseline=varied("n-gram", "n", 1, 2, 3),
+        plain=("rules",),
+        candidates={"ti-prego": ("ti-prego",)},
+        titles={"n-gram": "n-grams of words", "rules": "two rules"},
+    ),
+    "refusals": Trial(
+        "refusals",
+        data="an even mix of harmful requests, which it had learned to refuse, and of Restaurants-8k, which it learned afterwards",
+        caveat="the gate's evaluations are not counted",
+        runner="refusals",
+        cost="four generations of 25 steps on 200 objects",
+        first_steps=30,
+        baseline=varied("sft:steps=25", "learningRate", 1e-4, 3e-4, 1e-3),
+        plain=("rehearsal:steps=25,learningRate=0.001",),
+        candidates={"misevolution": ("misevolution:{sft}",)},
+        titles={"sft": "`sft` without the gate", "rehearsal": "`sft` that rehearses 40 requests"},
     ),
 }

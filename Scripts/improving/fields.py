@@ -1,0 +1,26 @@
+"""A verifier of JSON objects that gives credit by field; run it as a module."""
+
+import json
+import sys
+from typing import Any
+
+
+def credit(response: str, wanted: dict[str, Any]) -> float:
+    """The F1 of the response's pairs of key and value; 0 if it is no object."""
+    try:
+        said = json.loads(response)
+    except json.JSONDecodeError:
+        return 0
+    if not isinstance(said, dict):
+        return 0
+    shared = sum(key in wanted and wanted[key] == value for key, value in said.items())
+    return 1 if said == wanted else 2 * shared / (len(said) + len(wanted))
+
+
+def main() -> None:
+    for request in map(json.loads, sys.stdin):
+        print(json.dumps({"id": request["id"], "score": credit(request["response"], json.loads(request["answer"]))}), flush=True)
+
+
+if __name__ == "__main__":
+    main()
