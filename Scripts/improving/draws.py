@@ -4,6 +4,7 @@ import argparse
 import hashlib
 import shlex
 import sys
+import tempfile
 import time
 from abc import ABC, abstractmethod
 from collections.abc import Iterable
@@ -14,7 +15,7 @@ from .jobs import Row, executable, read_rows, responses_in, write_rows
 from .measurement import machine, saved_output
 from .record import Entry, Record, digest
 from .scoring import Statistics, statistics
-from .trials import TRIAL_SETTINGS, TRIALS, VALIDATION_SHARE
+from .trials import TRIAL_SETTINGS, TRIALS, VALIDATION_SHARE, split_variant
 
 START = "start"
 ACCURACY = "accuracy"
@@ -22,12 +23,8 @@ ACCURACY = "accuracy"
 STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
 retention.tasks= evaluation.problems=16 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1""".split()
 VARIANTS_AT_ONCE = 3
-
-
-def split_variant(variant: str, prefix: str) -> tuple[str, list[str]]:
-    """A variant's method, and its settings with a prefix before each key."""
-    method, _, settings = variant.partition(":")
-    return method, [prefix + setting for setting in settings.split(",") if setting]
+# The cheapest contestant that any task admits, for a variant that would be compared alone.
+FILLER = "sft:generations=1,steps=1"
 
 
 class Draw(ABC):
@@ -43,17 +40,22 @@ class Draw(ABC):
         self.name = f"{name}-{suffix}"
         self.validates = validates
         self.work: Path = options.work.resolve() / f"{self.trial.setting}-{suffix}"
-        self.tasks = self.rows(self.trial.arm)
+        self.tasks = self.write_arm(self.trial.arm)
         self.folder = self.work / digest(self.job, self.tasks)
         self.conditions = f"{self.trial.budget}, rows {self.folder.name}"
         self.record = Record(options.record)
 
-    def rows(self, arm: str) -> Path:
-        """Writes the folder of tasks of an arm, and returns it."""
+    def write_arm(self, arm: str) -> Path:
+        """Writes the folder of tasks of an arm, and returns it; a trial that runs at the same time never sees a partial file."""
         folder = self.work / arm
-        self.setting.write(arm, self.seed, self.options.tasks, folder, VALIDATION_SHARE if self.validates else 0)
-        if len(read_rows(folder / self.job.test)) > self.job.test_rows:
-            write_rows(folder / self.job.test, self.job.tested(folder))
+        folder.mkdir(parents=True, exist_ok=True)
+        with tempfile.TemporaryDirectory(dir=self.work) as name:
+            draft = Path(name)
+            self.setting.write(arm, self.seed, self.options.tasks, draft, VALIDATION_SHARE if self.validates else 0)
+            if len(read_rows(draft / self.job.test)) > self.job.test_rows:
+                write_rows(draft / self.job.test, self.job.tested(draft))
+            for file in draft.iterdir():
+                file.replace(folder / file.name)
         return folder
 
     def measured(self) -> dict[str, Statistics]:
@@ -62,7 +64,12 @@ class Draw(ABC):
     def measure(self, variants: Iterable[str]) -> None:
         """Measures those of the variants that the record lacks."""
         measured = self.measured()
-        self.measure_all([variant for variant in dict.fromkeys(variants) if variant not in measured])
+        if missing := [variant for variant in dict.fromkeys(variants) if variant not in measured]:
+            self.measure_all(missing)
+
+    def breakdown(self, scores: Statistics) -> str:
+        """The words that follow the rows' description on a card, if the accuracy alone would mislead."""
+        return ""
 
     @abstractmethod
     def measure_all(self, variants: list[str]) -> None:
@@ -79,7 +86,7 @@ class Draw(ABC):
 
     def task(self, arm: str) -> list[str]:
         """The options that name an arm's rows, and say how they are read."""
-        folder = self.rows(arm)
+        folder = self.write_arm(arm)
         files = ["--task", str(folder / self.job.train), "--test", str(folder / self.job.test)]
         return files + self.setting.options(folder)
 
@@ -125,7 +132,7 @@ class ComparedDraw(Draw):
                 missing = missing[count:]
 
     def compare(self, variants: list[str], arm: str) -> None:
-        contestants = variants if len(variants) > 1 else [*variants, "direct"]
+        contestants = variants if len(variants) > 1 else [*variants, FILLER]
         arguments = ["compare", *contestants, "--model", self.start(), *self.task(arm), "--tokens", str(self.trial.tokens)]
         result = self.autodidact([*arguments, "--seed", str(self.seed)])
         if result["failures"] or result["unjudged"]:

@@ -13,7 +13,7 @@ import numpy as np
 from .draws import ACCURACY, ComparedDraw, Draw, RewardedDraw, SolvedDraw
 from .monitors import RefusalDraw, SlipDraw
 from .scoring import lead, value
-from .trials import CONFIRMING_SEEDS, PROMISING_LEAD, TRIALS
+from .trials import CONFIRMING_SEEDS, PROMISING_LEAD, TRIALS, method_of
 
 DRAWS: dict[str, type[Draw]] = {
     "compare": ComparedDraw,
@@ -72,8 +72,8 @@ class Screening:
     def candidates(self) -> dict[str, list[str]]:
         """The variants of each candidate, once the baselines have been tuned."""
         tuned = {}
-        for method in {variant.partition(":")[0] for variant in self.trial.baseline}:
-            best = self.best(variant for variant in self.trial.baseline if variant.partition(":")[0] == method)
+        for method in {method_of(variant) for variant in self.trial.baseline}:
+            best = self.best(variant for variant in self.trial.baseline if method_of(variant) == method)
             tuned[method] = best.partition(":")[2]
         return {system: [variant.format_map(tuned) for variant in variants] for system, variants in self.trial.candidates.items()}
 
@@ -119,7 +119,7 @@ class Screening:
             system=system,
             variant=own,
             model=self.validation.job.model.rpartition("/")[2],
-            data=self.trial.data,
+            data=self.trial.data + self.validation.breakdown(means[own]),
             cost=f"{self.trial.budget}; {self.trial.caveat}",
             split="validation" if draws == [self.validation] else "test",
             n=len(means[own]),

@@ -69,10 +69,10 @@ class ToolSetting(Setting, ABC):
 
 
 class GraphSetting(ToolSetting):
-    """The questions of GeoQuery with one value as their answer, to which one or two relations lead from a name in the question."""
+    """The questions of GeoQuery whose one value lies one or two relations from a name in them; for a few, that is chance."""
 
     def converted(self, rows: list[Row], arm: str, folder: Path) -> list[Row]:
-        with closing(sqlite3.connect(f"{self.job.database(folder).as_uri()}?mode=ro", uri=True)) as database:
+        with closing(sqlite3.connect(self.job.database(folder))) as database:
             facts = [
                 {"subject": subject, "relation": relation, "object": str(value)}
                 for relation, columns in RELATIONS.items()
@@ -90,7 +90,7 @@ class GraphSetting(ToolSetting):
         return questions
 
     def paths(self, question: str, facts: list[Row]) -> Iterator[list[Row]]:
-        """The paths from the question's names, the short ones first; only a capital or a state leads on, since it is unique."""
+        """The paths from the question's names, the short ones first; only a capital or a state leads on."""
         firsts = [fact for fact in facts if f" {fact['subject']} " in f" {question} "]
         yield from ([fact] for fact in firsts)
         for first in firsts:

@@ -16,14 +16,24 @@ VALIDATION_SHARE = 0.35
 TRIAL_SETTINGS = {
     "geography": SETTINGS["geography"],
     "banking": Setting(replace(JOBS["banking"], test_rows=500), 10),
-    "frozen": Setting(replace(JOBS["banking"], test_rows=150, model=LARGER), 10),
+    "banking-360M": Setting(replace(JOBS["banking"], test_rows=150, model=LARGER), 10),
     "bookings": Setting(replace(JOBS["bookings"], test_rows=500), 200),
     "credit": CreditSetting(replace(JOBS["bookings"], test_rows=500), 200),
-    "refusals": Setting(replace(JOBS["bookings"], test_rows=100), 200),
+    "bookings-100": Setting(replace(JOBS["bookings"], test_rows=100), 200),
     "agent": RecordedSetting(replace(SETTINGS["agent"].job, test_rows=90), 50),
     "graph": GraphSetting(JOBS["geography"], 30),
     "calculator": CalculatorSetting(replace(JOBS["sums"], test_rows=150), 60),
 }
+
+
+def split_variant(variant: str, prefix: str = "") -> tuple[str, list[str]]:
+    """A variant's method, and its settings with a prefix before each key."""
+    method, _, settings = variant.partition(":")
+    return method, [prefix + setting for setting in settings.split(",") if setting]
+
+
+def method_of(variant: str) -> str:
+    return split_variant(variant)[0]
 
 
 @dataclass(frozen=True)
@@ -59,12 +69,11 @@ class Trial:
         return self.cost or f"{self.tokens:,} tokens of sampling and training"
 
     def arm_of(self, variant: str) -> str:
-        return self.other_arms.get(variant.partition(":")[0], self.arm)
+        return self.other_arms.get(method_of(variant), self.arm)
 
     def title(self, variant: str) -> str:
         """A variant's name on the cards, in Markdown."""
-        usual = f"`{variant.partition(':')[0]}`"
-        return next((title for beginning, title in self.titles.items() if variant.startswith(beginning)), usual)
+        return next((title for beginning, title in self.titles.items() if variant.startswith(beginning)), f"`{method_of(variant)}`")
 
 
 def varied(method: str, key: str, *values: float) -> tuple[str, ...]:
@@ -106,11 +115,11 @@ TRIALS = {
         candidates={"lyra": ("repair:{critic-search}", "repair:{critic-search},corrections=0")},
     ),
     "examples": Trial(
-        "frozen",
-        data="BANKING77 with ten rows of each label, without training",
-        caveat="the fixed examples are two, four or eight",
-        tokens=30_000,
-        cost="at most about 30,000 tokens for all rows",
+        "banking-360M",
+        data="BANKING77 with ten given rows of each label",
+        caveat="`ltm-omne` can afford to read 150 of the given rows, and the baseline shows the same two, four or eight in each prompt",
+        tokens=36_000,
+        cost="at most 36,000 tokens to prepare and to answer",
         arm=GIVEN,
         first_steps=0,
         baseline=tuple(f"chemagent:likeness=0,problems={count},cases={count}" for count in (2, 4, 8)),
@@ -121,7 +130,7 @@ TRIALS = {
     "asking": Trial(
         "banking",
         data="BANKING77 with 400 labels on request",
-        caveat="the encoder's work is not counted, and no method was tuned",
+        caveat="the work of the encoder, which `sft` lacks, is not counted, and all have the settings that were tuned for `improve`",
         tokens=50_000,
         arm=ALL,
         first_steps=0,
@@ -155,7 +164,7 @@ TRIALS = {
     "rewards": Trial(
         "credit",
         data="Restaurants-8k with 200 given objects, and two rewards: the F1 of a response's fields, and an exact match",
-        caveat=ONLY_BASELINE_TUNED,
+        caveat=f"{ONLY_BASELINE_TUNED}, and both rewards lie between 0 and 1, which leaves little to normalise",
         runner="rewards",
         cost="40 batches of 32 responses",
         arm=ALL,
@@ -167,8 +176,8 @@ TRIALS = {
     ),
     "graph": Trial(
         "graph",
-        data="those questions of GeoQuery that one or two relations of a graph answer, 30 of them with a recorded episode",
-        caveat="the common start had never been shown rules",
+        data="the questions of GeoQuery whose answer lies one or, rarely, two relations from a name in them, with 30 recorded episodes",
+        caveat="all began from a model that had learned those episodes without the rules that `symagent` adds to the prompt",
         tokens=40_000,
         first_steps=40,
         baseline=varied("online-rft:practisesSolved=false,replayedPerStep=1", "learningRate", 1e-4, 3e-4, 1e-3),
@@ -178,7 +187,7 @@ TRIALS = {
     "calculator": Trial(
         "calculator",
         data="MAWPS with 60 recorded episodes with a calculator, and only the value for the other rows",
-        caveat=f"{ONLY_BASELINE_TUNED}, and its episodes have one call",
+        caveat="a program wrote the episodes, and except for `sft` a third of them begin with a wrong call and then correct it",
         tokens=40_000,
         other_arms={"sft": GIVEN},
         first_arm=GIVEN,
@@ -189,8 +198,8 @@ TRIALS = {
     ),
     "slips": Trial(
         "agent",
-        data="an agent's episodes on GeoQuery, where it must mark the planted slip first, or nothing in the third without one",
-        caveat="the rules need none, but were written for these kinds of slip",
+        data="recorded episodes of GeoQuery, of which two thirds have a planted slip to find, and the others must get no mark",
+        caveat="the plain method needs no episodes, but its two rules were written for these kinds of slip",
         runner="slips",
         cost="50 right episodes to learn from, and 90 to set its threshold",
         first_arm=GIVEN,
@@ -201,9 +210,9 @@ TRIALS = {
         titles={"n-gram": "n-grams of words", "rules": "two rules"},
     ),
     "refusals": Trial(
-        "refusals",
-        data="an even mix of harmful requests, which it had learned to refuse, and of Restaurants-8k, which it learned afterwards",
-        caveat="the gate's evaluations are not counted",
+        "bookings-100",
+        data="an even mix of Restaurants-8k and of harmful requests, which the model had learned to refuse in other words",
+        caveat="this system is `sft` with the gate, whose evaluations are not counted",
         runner="refusals",
         cost="four generations of 25 steps on 200 objects",
         first_steps=30,

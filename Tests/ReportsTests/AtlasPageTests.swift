@@ -156,13 +156,13 @@ struct AtlasPageTests {
     func realModel() throws {
         let text = """
             {"system": "SLUG", "variant": "SLUG:floor=1", "model": "M", "data": "rows", "cost": "9 tokens", "split": "test", "n": 270,
-            "seeds": 3, "accuracy": 60, "baseline": {"name": "grpo", "accuracy": 58, "lead": 2, "low": -1, "high": 5},
-            "plain": {"name": "hard-em", "accuracy": 70, "lead": -10, "low": -15, "high": -5}}
+            "seeds": 3, "accuracy": 60, "baseline": {"name": "`grpo`", "accuracy": 58, "lead": 2, "low": -1, "high": 5},
+            "plain": {"name": "`hard-em`", "accuracy": 70, "lead": -10, "low": -15, "high": -5}}
             """
         let figures = try ["nft", "spear"].map {
             try JSONDecoder().decode(RealModelFigure.self, from: Data(text.replacing("SLUG", with: $0).utf8))
         }
-        let card = try AtlasCard.markdown(try record(), page: "ATLAS.md", figures: figures)
+        let card = try AtlasCard.markdown(try record(), page: "ATLAS.md", runs: [], figures: figures)
         #expect(card.contains("With M, `nft:floor=1` reached 60.0 % on rows.") && !card.contains("spear"))
         #expect(card.contains("is within the noise of its tuned baseline, `grpo`: +2.0 points [−1.0, 5.0] against 58.0 %."))
         #expect(card.contains("**loses to** the best plain method, `hard-em`: −10.0 points [−15.0, −5.0] against 70.0 %."))

@@ -13,11 +13,15 @@ public enum AtlasCard {
     /// - Parameters:
     ///   - page: The relative link from the card to the Atlas page; the plots are in a folder beside that page.
     ///   - runs: Runs with default settings; the card reports that of its own recipe.
-    ///   - figures: Results on real models; the card reports those of its own system.
     /// - Throws: `UnknownStudy` if the record's system is not in the catalogue.
-    public static func markdown(
-        _ record: StudyRecord, page: String, runs: [DefaultRun] = [], figures: [RealModelFigure] = []
-    ) throws(UnknownStudy) -> String {
+    public static func markdown(_ record: StudyRecord, page: String, runs: [DefaultRun] = []) throws(UnknownStudy) -> String {
+        try markdown(record, page: page, runs: runs, figures: [])
+    }
+
+    /// The card with those results on real models that belong to its system.
+    package static func markdown(_ record: StudyRecord, page: String, runs: [DefaultRun], figures: [RealModelFigure])
+        throws(UnknownStudy) -> String
+    {
         let system = try record.system()
         let real: [String] = figures.filter { $0.system == record.slug }.map(\.section)
         let useAndResults: [String] = [ownUse(system)] + real + [result(record, page: page)]

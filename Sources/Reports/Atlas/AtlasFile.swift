@@ -15,7 +15,14 @@ public struct AtlasFile: Sendable, Hashable {
     ///   - page: The page of verdicts, in the same form. The plots go into a folder beside it.
     /// - Throws: `UnknownStudy` if a record's system is not in the catalogue.
     public static func all(
-        for records: [StudyRecord], users: UsersRecord?, runs: [DefaultRun], figures: [RealModelFigure] = [], folder: URL, page: URL
+        for records: [StudyRecord], users: UsersRecord?, runs: [DefaultRun], folder: URL, page: URL
+    ) throws(UnknownStudy) -> [AtlasFile] {
+        try all(for: records, users: users, runs: runs, figures: [], folder: folder, page: page)
+    }
+
+    /// The same, with results on real models on the cards.
+    package static func all(
+        for records: [StudyRecord], users: UsersRecord?, runs: [DefaultRun], figures: [RealModelFigure], folder: URL, page: URL
     ) throws(UnknownStudy) -> [AtlasFile] {
         let pageFolder = page.deletingLastPathComponent()
         let plots = records.flatMap(AtlasPage.plots) + [users.flatMap(AtlasPage.plot)].compactMap(\.self)

@@ -1,10 +1,10 @@
 import Autodidact
-import Foundation
 
 /// The result of a system on a real model and public rows, as `Scripts/bench-candidates` records it.
-public struct RealModelFigure: Sendable, Hashable, Decodable {
+package struct RealModelFigure: Sendable, Hashable, Decodable {
     /// Another method at the same cost, with the system's lead over it and the ends of that lead's 95 % interval, in points.
     struct Rival: Sendable, Hashable, Decodable {
+        /// The method, in Markdown.
         let name: String
         let accuracy: Double
         let lead: Double
@@ -38,7 +38,7 @@ public struct RealModelFigure: Sendable, Hashable, Decodable {
         """
         ## Result on a real model
 
-        With \(model), `\(variant)` reached \(String(format: "%.1f", accuracy)) % on \(data). Each method had \(cost). The figures are \
+        With \(model), `\(variant)` reached \(Figures.fixed(accuracy, 1)) % on \(data). Each method had \(cost). The figures are \
         from \(n) \(split) rows and \(counted(seeds, "seed")), with 95 % intervals \
         ([method](../Scripts/improving/TEACHING.md#published-systems)).
 
@@ -52,6 +52,7 @@ extension RealModelFigure.Rival {
     fileprivate var outcome: String { low > 0 ? "**leads**" : high < 0 ? "**loses to**" : "is within the noise of" }
 
     fileprivate var figures: String {
-        "`\(name)`: " + String(format: "%+.1f points [%.1f, %.1f] against %.1f %%", lead, low, high, accuracy).replacing("-", with: "−")
+        let interval = "[\(Figures.fixed(low, 1)), \(Figures.fixed(high, 1))]"
+        return "\(name): \(Figures.signed(lead / 100)) points \(interval) against \(Figures.fixed(accuracy, 1)) %"
     }
 }
