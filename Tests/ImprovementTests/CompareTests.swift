@@ -98,6 +98,12 @@ struct CompareTests {
         #expect(result.failures.isEmpty && result.n == 12 && result.command.contains("--env"), "\(result.text())")
     }
 
+    @Test("aspl competes with the classifier that its settings name")
+    func classifier() async throws {
+        let result = try await run(try signs("aspl:embeddings=words,labels=20,generations=1", "sft"))
+        #expect(result.failures.isEmpty && result.standings.count == 3, "\(result.text())")
+    }
+
     @Test("the words with which all episodes begin are not counted")
     func sharedOpening() async throws {
         let opening = "1+2+3+4+5+6+7+8+9+"

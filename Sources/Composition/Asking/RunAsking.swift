@@ -1,16 +1,16 @@
-import Autodidact
+package import Autodidact
 import Systems
 import Texts
 
 /// The person, the file of answers and the encoder that the settings of the recipe `aspl` name.
-struct RunAsking: Sendable {
+package struct RunAsking: Sendable {
     private var person: (annotator: any Annotator, record: any AnswerRecord)?
     private var encoder: LabelEncoder?
 
     /// Opens them; other recipes have none.
     ///
     /// - Throws: `BadInput` if the file or the encoder cannot be used, or if there is no annotator.
-    init(for recipe: any Recipe, environment: RunEnvironment) async throws {
+    package init(for recipe: any Recipe, environment: RunEnvironment) async throws {
         guard let settings = (recipe as? ASPL)?.settings else { return }
         if !settings.embeddings.isEmpty {
             encoder =
@@ -31,7 +31,7 @@ struct RunAsking: Sendable {
     }
 
     /// The recipe with them.
-    func equipping(_ recipe: any Recipe) -> any Recipe {
+    package func equipping(_ recipe: any Recipe) -> any Recipe {
         guard var asking = recipe as? ASPL else { return recipe }
         asking.person = person
         if let encoder { asking.classifier = { try await encoder.classifier(of: $0) } }

@@ -59,8 +59,9 @@ extension OpenedTask {
     /// A verifier with the references that it reads in the task's file, as it would with `--verifier`.
     private func reading(rowsWith verifier: any RowVerifier) throws -> ReferencedVerifier {
         guard let file, let own = rows as? JSONLTask else {
+            let lack = rows is JobTask ? "is read as a job, such as for --test" : "has none"
             throw BadInput(
-                "verifier \(verifier.name) reads the rows of a task file, and '\(family.card.slug)' has none; choose task, brevity, "
+                "verifier \(verifier.name) reads the rows of a plain task file, and '\(family.card.slug)' \(lack); choose task, brevity, "
                     + "regex:PATTERN, judge:MODEL or a program")
         }
         let bytes = try Self.bytes(of: file.path)

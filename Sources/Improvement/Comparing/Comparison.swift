@@ -138,7 +138,7 @@ final class Comparison {
             if recipe is any NoteRecipe.Type {
                 recipes[index] = try NoteContestant(entry, of: recipe, in: arena)
             } else {
-                recipes[index] = try RecipeContestant(entry, of: recipe, in: arena)
+                recipes[index] = try await RecipeContestant(entry, of: recipe, in: arena)
             }
         }
         var contestants: [any Contestant] = []

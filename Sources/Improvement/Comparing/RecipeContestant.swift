@@ -17,6 +17,7 @@ struct RecipeContestant: Contestant {
     private let smallestSize: Double
     let pilotSequences: Double
     private let teacher: (any Policy)?
+    private let asking: RunAsking
     /// The tokens of the pilot, and their ratio to the most sequences that it could have had.
     private var pilotTokens = 0, pilotTokensPerSequence = 0.0
 
@@ -26,7 +27,7 @@ struct RecipeContestant: Contestant {
     private static let leastPilots = 2, pilotsPerGeneration = 4
 
     /// - Throws: The errors of a run that is refused before its work.
-    init(_ entry: LineUp.Entry, of type: any Recipe.Type, in arena: Arena) throws {
+    init(_ entry: LineUp.Entry, of type: any Recipe.Type, in arena: Arena) async throws {
         if arena.policy is NotedPolicy {
             throw BadInput(
                 "recipe '\(type.card.slug)' trains weights, and run \(arena.modelName) wrote notes; compare solvers and recipes of notes")
@@ -45,6 +46,7 @@ struct RecipeContestant: Contestant {
         run.teacher = entry.takesTeacher ? arena.request.teacher : nil
         composed = try run.composed(programs: arena.host, task: arena.task, preferences: entry.takesPreferences ? arena.preferences : nil)
         try composed.check(model.trained.policy)
+        asking = try await RunAsking(for: composed.recipe, environment: arena.host.environment)
         let given = composed.lines.filter { $0.key.hasPrefix(LineUp.recipePrefix) && (!$0.isDefault || entry.settings[$0.key] != nil) }
         sizing = RecipeSizing(
             type, given: Dictionary(given.map { ($0.key, $0.value) }) { $1 }, defaults: model.defaults, isAdapted: model.isAdapted)
@@ -155,7 +157,7 @@ struct RecipeContestant: Contestant {
                 base: contestant.model.base, seed: arena.request.seed, evaluationProblems: reserved, meter: PhaseMeter(clock: arena.clock))
             restarts.reset()
             var stop: BudgetSpent.Resource?
-            do { try await workshop.follow(recipe) } catch let error as BudgetSpent { stop = error.resource }
+            do { try await workshop.follow(contestant.asking.equipping(recipe)) } catch let error as BudgetSpent { stop = error.resource }
             // Recipes without a pool never read earlier episodes.
             let episodes: [Episode] = recipe.pool == .thisRound ? [] : await workshop.episodes
             context.add(episodes, companions: await workshop.keptCompanions)
