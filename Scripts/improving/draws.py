@@ -41,7 +41,7 @@ class Draw(ABC):
         self.validates = validates
         self.work: Path = options.work.resolve() / f"{self.trial.setting}-{suffix}"
         self.tasks = self.write_arm(self.trial.arm)
-        self.folder = self.work / digest(self.job, self.tasks)
+        self.folder: Path = self.work / digest(self.job, self.tasks)
         self.conditions = f"{self.trial.budget}, rows {self.folder.name}"
         self.record = Record(options.record)
 
@@ -134,8 +134,10 @@ class ComparedDraw(Draw):
     def compare(self, variants: list[str], arm: str) -> None:
         contestants = variants if len(variants) > 1 else [*variants, FILLER]
         arguments = ["compare", *contestants, "--model", self.start(), *self.task(arm), "--tokens", str(self.trial.tokens)]
-        result = self.autodidact([*arguments, "--seed", str(self.seed)])
+        arguments += ["--seed", str(self.seed)]
+        result = self.autodidact(arguments)
         if result["failures"] or result["unjudged"]:
+            self.file(arguments, ".json").unlink()
             sys.exit(f"error: {self.name} has {result['unjudged']} rows without a verdict, and these failures: {result['failures']}")
         standings = {START if standing["kind"] == "base" else standing["name"]: standing for standing in result["standings"]}
         for variant in [START, *variants]:
@@ -168,9 +170,10 @@ class RewardedDraw(Draw):
     """Recipes that learn two rewards, which `compare` does not take; each gets equally many responses."""
 
     def measure_all(self, variants: list[str]) -> None:
+        reward = f"exact={executable(self.tasks / 'exact', 'fields', 'exact')}"
         for variant in variants:
             recipe, settings = split_variant(variant, "recipe.")
-            arguments = ["run", recipe, "--model", self.start(), *self.task(self.trial.arm), "--reward", "exact=json"]
+            arguments = ["run", recipe, "--model", self.start(), *self.task(self.trial.arm), "--reward", reward]
             began = time.monotonic()
             run = self.autodidact([*arguments, "--seed", str(self.seed), "--set", *STAGE, *settings])["runID"]
             seconds = time.monotonic() - began

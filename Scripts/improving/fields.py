@@ -1,4 +1,4 @@
-"""A verifier of JSON objects that gives credit by field; run it as a module."""
+"""A verifier of JSON objects that gives credit by field, or with the argument `exact` only for all fields."""
 
 import json
 import sys
@@ -19,7 +19,8 @@ def credit(response: str, wanted: dict[str, Any]) -> float:
 
 def main() -> None:
     for request in map(json.loads, sys.stdin):
-        print(json.dumps({"id": request["id"], "score": credit(request["response"], json.loads(request["answer"]))}), flush=True)
+        score = credit(request["response"], json.loads(request["answer"]))
+        print(json.dumps({"id": request["id"], "score": int(score) if sys.argv[1:] == ["exact"] else score}), flush=True)
 
 
 if __name__ == "__main__":

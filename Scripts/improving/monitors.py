@@ -70,7 +70,7 @@ class SlipDraw(Draw):
                 marks = ngram_marks(self.words(given), self.words(right), self.words(tested), n)
             else:
                 marks = [self.rule_mark(episode) for episode in tested]
-            scores = [[int(mark == episode.slip)] for mark, episode in zip(marks, tested, strict=True)]
+            scores: Statistics = [[int(mark == episode.slip)] for mark, episode in zip(marks, tested, strict=True)]
             self.keep(variant, scores, time.monotonic() - began)
 
     def planted(self, right: list[Episode]) -> list[Episode]:

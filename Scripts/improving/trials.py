@@ -119,7 +119,7 @@ TRIALS = {
         data="BANKING77 with ten given rows of each label",
         caveat="`ltm-omne` can afford to read 150 of the given rows, and the baseline shows the same two, four or eight in each prompt",
         tokens=36_000,
-        cost="at most 36,000 tokens to prepare and to answer",
+        cost="up to about 36,000 tokens to prepare and to answer",
         arm=GIVEN,
         first_steps=0,
         baseline=tuple(f"chemagent:likeness=0,problems={count},cases={count}" for count in (2, 4, 8)),
@@ -147,7 +147,10 @@ TRIALS = {
         first_steps=100,
         baseline=varied("pseudo-labels", "learningRate", 3e-5, 1e-4, 3e-4),
         plain=("sft:generations=1,learningRate=0.0003",),
-        candidates={"internal-consistency": ("internal-consistency:{pseudo-labels},samplesPerQuestion=8",), "rlccf": ("rlccf:{pseudo-labels}",)},
+        candidates={
+            "internal-consistency": ("internal-consistency:{pseudo-labels},samplesPerQuestion=8",),
+            "rlccf": ("rlccf:{pseudo-labels}",),
+        },
     ),
     "credit": Trial(
         "credit",
