@@ -75,6 +75,15 @@ extension CommandLineTests {
             }
         }
 
+        @Test("a file that is read as a job is refused as one")
+        func job() async throws {
+            try await Workplace.with { place in
+                try Self.prepare(place)
+                let outcome = try await place.run("plan", "grpo", "--task", "rows.jsonl", "--kind", "numbers", "--reward", "a=exact")
+                #expect(outcome.failed(2, naming: "--reward a: ", "is read as a job"), "\(outcome)")
+            }
+        }
+
         @Test("a built-in task has no rows for a verifier to read")
         func builtIn() async throws {
             try await Workplace.with { place in

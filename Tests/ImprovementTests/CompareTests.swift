@@ -220,6 +220,7 @@ struct CompareTests {
             (["sft", "grpo"], ["gate.enabled=true"], "no contestant has"), (["sft", "teach:source=teacher"], [], "--teacher MODEL"),
             (["sft", "rerank"], [], "--critic"), (["sft", "self-debug"], [], "show their tests"), (["sft", "agent-r"], [], "environment"),
             (["sft", "grpo"], [], "give at least"), (["last", "A"], [], "eval --model NEW --compare OLD"),
+            (["aspl:answers=/answers.jsonl", "sft"], [], "own answers stand in"),
         ] as [([String], [String], String)])
     func refusals(contestants: [String], settings: [String], remedy: String) async throws {
         var request = try signs(tokens: 10)

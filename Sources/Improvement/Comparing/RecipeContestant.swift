@@ -46,6 +46,9 @@ struct RecipeContestant: Contestant {
         run.teacher = entry.takesTeacher ? arena.request.teacher : nil
         composed = try run.composed(programs: arena.host, task: arena.task, preferences: entry.takesPreferences ? arena.preferences : nil)
         try composed.check(model.trained.policy)
+        if (composed.recipe as? ASPL)?.settings.answers.isEmpty == false {
+            throw BadInput("recipe.answers would ask you in the pilot too; leave it out, and the rows' own answers stand in for you")
+        }
         asking = try await RunAsking(for: composed.recipe, environment: arena.host.environment)
         let given = composed.lines.filter { $0.key.hasPrefix(LineUp.recipePrefix) && (!$0.isDefault || entry.settings[$0.key] != nil) }
         sizing = RecipeSizing(
