@@ -11,8 +11,9 @@ from typing import Any
 import numpy as np
 
 from .draws import ACCURACY, ComparedDraw, Draw, RewardedDraw, SolvedDraw
-from .monitors import RefusalDraw, SlipDraw
+from .refusals import RefusalDraw
 from .scoring import lead, value
+from .slips import SlipDraw
 from .trials import CONFIRMING_SEEDS, PROMISING_LEAD, TRIALS, method_of
 
 DRAWS: dict[str, type[Draw]] = {
