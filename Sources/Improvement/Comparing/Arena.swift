@@ -125,28 +125,24 @@ struct Arena {
         preferences = try Self.preferences(of: request, for: lineUp, job: task.prepared?.preferences)
         teacher = try await taught?.policy(for: task, levels: request.levels, instruction: instruction, settings: backend, host: host)
         testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock)
-        sharedPrefix = try await Self.sharedPrefix(of: testRows.prefix(ComparisonBudget.fewestRows), in: task.family, for: policy)
+        sharedPrefix = try await Self.sharedPrefix(of: Array(testRows.prefix(ComparisonBudget.fewestRows)), in: task.family, for: policy)
     }
 
     /// The tokens with which the prompts of some problems begin; those of episodes include an agent's system message and the tools.
-    private static func sharedPrefix(of problems: ArraySlice<Problem>, in family: any TaskFamily, for policy: any Policy) async throws
+    private static func sharedPrefix(of problems: [Problem], in family: any TaskFamily, for policy: any Policy) async throws
         -> [TokenID]
     {
-        var shared: [TokenID]?
-        for problem in problems {
-            let prompt: [TokenID]
-            if family.harness == nil {
-                prompt = try policy.prompt(asking: problem.question)
-            } else {
-                let state = try await InteractionState(starting: problem, environment: family.environment(for: problem), policy: policy)
-                await state.close()
-                prompt = state.prompt
+        let prompts: [[TokenID]]
+        if family.harness == nil {
+            prompts = try problems.map { try policy.prompt(asking: $0.question) }
+        } else {
+            let states = try await InteractionState.closed(problems, atOnce: family.episodesAtOnce(on: problems)) {
+                try await InteractionState(starting: $0, environment: family.environment(for: $0), policy: policy)
             }
             // An episode may end before it calls the model.
-            if prompt.isEmpty { continue }
-            shared = Array(prompt.prefix(prompt.commonPrefixCount(with: shared ?? prompt)))
+            prompts = states.map(\.prompt).filter { !$0.isEmpty }
         }
-        return shared ?? []
+        return prompts.reduce(prompts.first ?? []) { Array($0.prefix($0.commonPrefixCount(with: $1))) }
     }
 
     /// Undoes all training.

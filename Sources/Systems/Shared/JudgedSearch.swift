@@ -1,4 +1,4 @@
-import Autodidact
+package import Autodidact
 import Randomness
 
 /// A tree search over the episodes of a repeatable task, guided by a judge of open states.
@@ -133,14 +133,14 @@ extension SearchTree<InteractionState> {
 
 extension TaskFamily {
     /// The most episodes of these problems that may be open at a time.
-    func episodesAtOnce(on problems: [Problem]) -> Int { problems.first.flatMap { environment(for: $0).episodesAtOnce } ?? .max }
+    package func episodesAtOnce(on problems: [Problem]) -> Int { problems.first.flatMap { environment(for: $0).episodesAtOnce } ?? .max }
 }
 
 extension InteractionState {
     /// The state that `play` makes of each item, in order and closed; at most `atOnce` episodes are open at a time.
     ///
     /// - Throws: `CancellationError`, or any error of `play`, which must close its episode if it throws.
-    static func closed<Item: Sendable>(
+    package static func closed<Item: Sendable>(
         _ items: [Item], atOnce: Int, _ play: @escaping @Sendable (Item) async throws -> InteractionState
     ) async throws -> [InteractionState] {
         try await withThrowingTaskGroup(of: (index: Int, state: InteractionState).self) { tasks in
