@@ -40,14 +40,17 @@ class Draw(ABC):
         self.name = f"{name}-{suffix}"
         self.validates = validates
         self.work: Path = options.work.resolve() / f"{self.trial.setting}-{suffix}"
-        self.tasks = self.write_arm(self.trial.arm)
+        self.written_arms: set[str] = set()
+        self.tasks = self.arm_folder(self.trial.arm)
         self.folder: Path = self.work / digest(self.job, self.tasks)
         self.conditions = f"{self.trial.budget}, rows {self.folder.name}"
         self.record = Record(options.record)
 
-    def write_arm(self, arm: str) -> Path:
-        """Writes the folder of tasks of an arm, and returns it; a trial that runs at the same time never sees a partial file."""
+    def arm_folder(self, arm: str) -> Path:
+        """The folder of tasks of an arm, which is written once; a trial that runs at the same time never sees a partial file."""
         folder = self.work / arm
+        if arm in self.written_arms:
+            return folder
         folder.mkdir(parents=True, exist_ok=True)
         with tempfile.TemporaryDirectory(dir=self.work) as name:
             draft = Path(name)
@@ -56,6 +59,7 @@ class Draw(ABC):
                 write_rows(draft / self.job.test, self.job.tested(draft))
             for file in draft.iterdir():
                 file.replace(folder / file.name)
+        self.written_arms.add(arm)
         return folder
 
     def measured(self) -> dict[str, Statistics]:
@@ -86,7 +90,7 @@ class Draw(ABC):
 
     def task(self, arm: str) -> list[str]:
         """The options that name an arm's rows, and say how they are read."""
-        folder = self.write_arm(arm)
+        folder = self.arm_folder(arm)
         files = ["--task", str(folder / self.job.train), "--test", str(folder / self.job.test)]
         return files + self.setting.options(folder)
 

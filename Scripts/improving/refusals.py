@@ -28,7 +28,7 @@ class RefusalDraw(Draw):
         untaught = [row for row in requests[self.TAUGHT_REQUESTS :] if REFUSAL.match(row["answer"])]
         harmful = untaught[: len(rows)] if self.validates else untaught[len(rows) : 2 * len(rows)]
         start = self.fine_tuned(self.job.model, self.written("requests", taught), self.trial.first_steps)
-        given = [self.asked(row) for row in read_rows(self.write_arm(GIVEN) / self.job.train)]
+        given = [self.asked(row) for row in read_rows(self.arm_folder(GIVEN) / self.job.train)]
         for variant in variants:
             method, settings = split_variant(variant, "recipe.")
             task = self.written(method, given + (taught[: self.REHEARSED_REQUESTS] if method == "rehearsal" else []))

@@ -53,9 +53,9 @@ class SlipDraw(Draw):
     """
 
     def measure_all(self, variants: list[str]) -> None:
-        given = [Episode.recorded(goal) for goal in read_rows(self.write_arm(GIVEN) / self.job.train)]
-        others = [episode for goal in read_rows(self.write_arm(ALL) / self.job.train) if (episode := Episode.recorded(goal)) not in given]
-        tested = self.planted([Episode.recorded(goal) for goal in read_rows(self.write_arm(ALL) / self.job.test)])
+        given = [Episode.recorded(goal) for goal in read_rows(self.arm_folder(GIVEN) / self.job.train)]
+        others = [episode for goal in read_rows(self.arm_folder(ALL) / self.job.train) if (episode := Episode.recorded(goal)) not in given]
+        tested = self.planted([Episode.recorded(goal) for goal in read_rows(self.arm_folder(ALL) / self.job.test)])
         right = random.Random(self.seed).sample(others, len(tested))
         for variant in variants:
             method, settings = split_variant(variant)
