@@ -167,9 +167,8 @@ let package = Package(
         .target(
             name: "Learning",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "Embeddings", "LanguageModel", "Predictors", "Remote", "Reports", "RunStore",
-                "Serving",
-                "Systems", "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
+                "Autodidact", "Backends", "Composition", "Embeddings", "Improvement", "LanguageModel", "Predictors", "Remote", "Reports",
+                "RunStore", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
             ],
             swiftSettings: quick
         ),
@@ -304,9 +303,8 @@ let package = Package(
         .testTarget(
             name: "LearningTests",
             dependencies: [
-                "Learning", "Autodidact", "Composition", "Embeddings", "Randomness", "Reports", "RunStore", "Serving", "TaskLibrary",
-                "Tensors",
-                "TestSupport", "Texts", "WebServer", httpTypes,
+                "Learning", "Autodidact", "Composition", "Embeddings", "Improvement", "Randomness", "Reports", "RunStore", "Serving",
+                "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer", httpTypes,
             ],
             swiftSettings: quick
         ),
@@ -321,7 +319,8 @@ let package = Package(
         .testTarget(
             name: "WebServerTests", dependencies: ["WebServer", "TestSupport", httpTypes, nioEmbedded] + nio, swiftSettings: quick),
         .testTarget(
-            name: "ServingTests", dependencies: ["Serving", "Autodidact", "TestSupport", "Texts", "WebServer", httpTypes, logging],
+            name: "ServingTests",
+            dependencies: ["Serving", "Autodidact", "Randomness", "TestSupport", "Texts", "WebServer", httpTypes, logging],
             swiftSettings: quick
         ),
         .testTarget(

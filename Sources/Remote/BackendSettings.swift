@@ -23,6 +23,9 @@ public struct BackendSettings: SettingsGroup {
     /// The token budget of each model.
     @Setting("endpoint: token budget of each model, prompts included, after which requests stop; 0 = no limit", 0...1_000_000_000_000)
     public var tokenBudget = 0
+    /// The reasoning effort of a model that reasons.
+    @Setting("endpoint: the reasoning_effort of requests, such as none, low or high; empty = the endpoint's default")
+    public var reasoningEffort = ""
     /// A directory with the base model's tokenizer.
     @Setting("service: directory with config.json and tokenizer.json of the base model; empty = the base model's, if that is local")
     public var tokenizer = ""
@@ -66,6 +69,7 @@ public struct BackendSettings: SettingsGroup {
             ("patienceSeconds", patienceSeconds != defaults.patienceSeconds, elsewhere),
             ("connections", connections != defaults.connections, [.endpoint]),
             ("tokenBudget", tokenBudget != defaults.tokenBudget, [.endpoint]),
+            ("reasoningEffort", reasoningEffort != defaults.reasoningEffort, [.endpoint]),
             ("tokenizer", tokenizer != defaults.tokenizer, [.service]), ("rank", rank != defaults.rank, [.service]),
             ("clipping", clipping != defaults.clipping, [.service]), ("mismatch", mismatch != defaults.mismatch, [.service]),
             ("mismatchMean", mismatchMean != defaults.mismatchMean, [.service]),
@@ -101,7 +105,9 @@ public struct BackendSettings: SettingsGroup {
 
     /// For an endpoint.
     public func openAIOptions(form: OpenAIOptions.Form) -> OpenAIOptions {
-        OpenAIOptions(form: form, connections: connections, tokenBudget: tokenBudget)
+        var options = OpenAIOptions(form: form, connections: connections, tokenBudget: tokenBudget)
+        options.reasoningEffort = reasoningEffort.isEmpty ? nil : reasoningEffort
+        return options
     }
 
     /// The timeouts for a backend.

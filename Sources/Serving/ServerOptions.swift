@@ -29,6 +29,12 @@ package struct ServerOptions: Sendable {
     package var adapters: ServedAdapters?
     /// The notes that conversations get; nil for none.
     package var notes: ServedNotes?
+    /// Returns a conversation without the constant text that the model has learned to do without; nil if it lacks that text.
+    package var removingTemplate: (@Sendable (AskedConversation) -> AskedConversation?)?
+    /// The local model that answers in place of a relay's API if it is sure; nil for none.
+    package var cascade: Cascade?
+    /// Receives the keywords of strict schemas that are not enforced.
+    package var unenforced = UnenforcedKeywords { _ in }
     /// The model behind `/v1/embeddings`; nil if there is none.
     package var encoder: (any SentenceEncoder)?
     /// Receives the encoder's errors, which clients do not see.

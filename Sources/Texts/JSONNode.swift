@@ -96,3 +96,18 @@ extension JSONNode: Decodable {
         }
     }
 }
+
+extension JSONNode: Encodable {
+    /// Encodes the value; a number that is no integer is rounded to a Double.
+    package func encode(to encoder: any Encoder) throws {
+        var container = encoder.singleValueContainer()
+        switch self {
+        case .null: try container.encodeNil()
+        case .bool(let value): try container.encode(value)
+        case .number(let digits): if let whole = Int64(digits) { try container.encode(whole) } else { try container.encode(Double(digits)) }
+        case .string(let text): try container.encode(text)
+        case .array(let elements): try container.encode(elements)
+        case .object(let members): try container.encode(members)
+        }
+    }
+}

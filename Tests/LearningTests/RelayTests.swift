@@ -30,11 +30,48 @@ struct RelayTests {
                     "POST /v1/responses", #"{"model": "shop-model", "instructions": "prefix Z-", "input": "3"}"#)
                 #expect(response.text.contains(#""Z-3""#) && response[["usage", "input_tokens"]] == .number("11"))
                 #expect(try await server.exchange("GET /metrics", "").contains("autodidact_served_prompt_tokens_total 33"))
-                #expect(try await server.exchange(Self.chat, server.chat("7", #", "logprobs": true"#)).hasPrefix("HTTP/1.1 400"))
                 #expect(
                     try await server.exchange("POST /v1/completions", #"{"model": "shop-model", "prompt": "a"}"#).hasPrefix("HTTP/1.1 404"))
             }
             #expect(upstream.keys == ["Bearer " + Upstream.key])
+        }
+    }
+
+    @Test("members that the server does not know pass unchanged in both directions, beside its notes")
+    func unknownMembers() async throws {
+        try await Upstream.serving { upstream, model in
+            let notes = try upstream.file("notes.md", "## Instruction\nBe brief.\n")
+            try await upstream.serve(model, { $0.notes = notes }) { server in
+                upstream.reply(Upstream.completion(#""content": null, "refusal": "No.", "reasoning_content": "Hm.""#))
+                let more = #", "store": true, "logprobs": true, "new_field": {"a": [1]}"#
+                let answer = try await server.json(Self.chat, server.chat("parcel 7", more)).text
+                #expect([#""refusal":"No.""#, #""reasoning_content":"Hm.""#, #""content":null"#].allSatisfy(answer.contains), "\(answer)")
+                let sent = try #require(upstream.requests.last)
+                #expect(sent[["new_field"]]?.text == #"{"a":[1]}"# && sent[["store"]] != nil && sent[["logprobs"]] != nil)
+                #expect(sent[["messages"]]?.text.contains("Be brief.") == true)
+
+                let image = #"[{"content":[{"image_url":{"url":"data:,"},"type":"image_url"}],"role":"user"}]"#
+                _ = try await server.json(Self.chat, #"{"model": "shop-model", "messages": \#(image)}"#)
+                #expect(upstream.requests.last?[["messages"]]?.text == image)
+            }
+        }
+    }
+
+    @Test("an API that has the route responses gets such requests as they are, with the notes")
+    func responses() async throws {
+        try await Upstream.serving { upstream, model in
+            let notes = try upstream.file("notes.md", "## Instruction\nBe brief.\n")
+            try await upstream.serve(model, { $0.notes = notes }) { server in
+                upstream.reply(
+                    (200, #"{"id": "resp_7", "status": "completed", "output": [{"type": "reasoning", "encrypted_content": "Ej"}]}"#))
+                let first = try await server.json("POST /v1/responses", #"{"model": "shop-model", "instructions": "Help.", "input": "Hi"}"#)
+                let input = try #require(upstream.requests.last?[["input"]]?.text)
+                #expect(first.text.contains(#""encrypted_content":"Ej""#) && ["Help.", "Be brief.", "Hi"].allSatisfy(input.contains))
+                let id = try #require(first[["id"]]?.text)
+                _ = try await server.json(
+                    "POST /v1/responses", #"{"model": "shop-model", "input": "Go on", "previous_response_id": \#(id)}"#)
+                #expect(upstream.requests.last?[["previous_response_id"]] == .string("resp_7"))
+            }
         }
     }
 

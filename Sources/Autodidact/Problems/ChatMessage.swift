@@ -1,3 +1,5 @@
+package import Texts
+
 /// A message of a conversation in the format of OpenAI's API, which TRL and chat templates share.
 package struct ChatMessage: Codable, Sendable, Hashable {
     /// A call of a tool, in a request or in an answer.
@@ -49,6 +51,23 @@ package struct ChatMessage: Codable, Sendable, Hashable {
             if let calls = message.calls { unanswered = calls.compactMap(\.id) }
             return message
         }
+    }
+
+    /// The members of the message as it is encoded.
+    package var members: [String: JSONNode] {
+        var members: [String: JSONNode] = ["role": .string(role.rawValue), "content": .string(content)]
+        members["name"] = name.map(JSONNode.string)
+        members["tool_call_id"] = callID.map(JSONNode.string)
+        members["tool_calls"] = calls.map { calls in
+            .array(
+                calls.map { call in
+                    let function = ["name": call.function.name, "arguments": call.function.arguments ?? "{}"].mapValues(JSONNode.string)
+                    var written: [String: JSONNode] = ["type": .string("function"), "function": .object(function)]
+                    written["id"] = call.id.map(JSONNode.string)
+                    return .object(written)
+                })
+        }
+        return members
     }
 
     private enum CodingKeys: String, CodingKey {

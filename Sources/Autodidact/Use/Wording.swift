@@ -59,7 +59,7 @@ package enum Wording {
     }
 
     /// Whether the scalar is Chinese, Japanese, Thai or Lao.
-    private static func isUnspaced(_ scalar: Unicode.Scalar) -> Bool {
+    package static func isUnspaced(_ scalar: Unicode.Scalar) -> Bool {
         scalar.value > 0xE00 && (scalar.properties.isIdeographic || 0x3040...0x30FF ~= scalar.value || scalar.value <= 0xEFF)
     }
 

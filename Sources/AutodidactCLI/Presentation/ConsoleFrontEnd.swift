@@ -13,7 +13,7 @@ extension RunEnvironment {
         self.init(
             modelsFolder: models?.folder, cores: engine?.cores ?? .all, keyFile: remote?.keyFile, judgeKeyFile: own?.judgeKeyFile,
             notify: console.note)
-        (frontEnd, agentEndpoint, annotator) = (console, AgentServer(), TerminalAnnotator())
+        (frontEnd, agentEndpoint, annotator) = (console, AgentServer(warn: console.note), TerminalAnnotator())
         if let store { openStore = { try store.openIfThere() } }
         if let note = engine?.limitNote { console.note(note) }
     }

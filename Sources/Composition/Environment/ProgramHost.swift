@@ -29,6 +29,8 @@ package final class ProgramHost: ProgramRunner {
         var mismatch = MismatchReading.none
         /// Open remote models, in the order of opening, with their names for messages.
         var closing: [(name: String, close: @Sendable () async throws -> Void)] = []
+        /// The model of the work if it is at an endpoint.
+        var endpoint: OpenAIPolicy?
         var verifiers: [CommandVerifier] = []
         var harnesses: [any HarnessProgram] = []
         /// How many of the harnesses were started.
@@ -211,9 +213,15 @@ extension ProgramHost {
         }
         var policy = if let spending { try await spending.inTime(open) } else { try await open() }
         policy.answers = paidAnswers?.answers
-        state.withLock { $0.closing.append(("a model", policy.close)) }
+        state.withLock { [policy] state in
+            state.closing.append(("a model", policy.close))
+            if place == .model { state.endpoint = policy }
+        }
         return policy
     }
+
+    /// Whether the model is at an endpoint that has counted tokens of reasoning.
+    package var hasModelThatReasons: Bool { state.withLock { $0.endpoint }?.reasons == true }
 
     /// Connects to a training service and creates an adapter, which `seed` initialises.
     ///

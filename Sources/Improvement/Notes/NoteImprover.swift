@@ -63,13 +63,14 @@ final class NoteImprover {
             maximumTokens: limit, seconds: request.seconds - watch.seconds, backend: model.backend, host: host)
         try await model.openTeacher(for: opened, host: host)
         var trial = try await model.trial(on: opened.family, meter: meter)
-        if trial.isCutOff, request.maximumTokens == nil, isAtEndpoint {
+        // A model may think for long on some rows, and not at all on others.
+        if trial.cutOffShare > 0 || host.hasModelThatReasons, request.maximumTokens == nil, isAtEndpoint {
             limit = Self.reasoningTokens
             environment.notify("note: the model reasons before it answers, so responses get \(limit) tokens; --maximum-tokens changes that")
             opened = try opened.with(maximumTokens: limit)
             trial = try await model.trial(on: opened.family, meter: meter)
         }
-        if trial.isCutOff {
+        if trial.cutOffShare == 1 {
             throw BadInput("all trial responses were cut off before an answer, at \(limit) tokens; raise --maximum-tokens")
         }
         let planner = NotePlanner(prepared.job, limit: request.budget, call: trial.cost)

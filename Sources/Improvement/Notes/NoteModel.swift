@@ -57,10 +57,10 @@ struct NoteModel {
         teacher = try await named?.policy(for: task, levels: [], instruction: instruction, settings: backend, host: host)
     }
 
-    /// The mean cost of answering some training rows, and whether the token limit left all responses without an answer.
+    /// The mean cost of answering some training rows, and the share of their responses that the token limit left without an answer.
     ///
     /// - Throws: `BadInput` if most of the rows get no verdict.
-    func trial(on family: any TaskFamily, meter: SpendingMeter) async throws -> (cost: Spending, isCutOff: Bool) {
+    func trial(on family: any TaskFamily, meter: SpendingMeter) async throws -> (cost: Spending, cutOffShare: Double) {
         let answers = GreedyAnswers(family: family, policy: policy), before = meter.spent
         let episodes = try await answers.episodes(on: try answers.problems(.train, atMost: 8))
         if case let failed = episodes.filter({ $0.verdict.reward == nil }), 2 * failed.count > episodes.count {
@@ -68,6 +68,7 @@ struct NoteModel {
         }
         var cost = 1 / Double(episodes.count) * (meter.spent - before)
         cost.calls = max(1, cost.calls)
-        return (cost, episodes.allSatisfy { $0.stopReason == .length && JudgedResponse.said(in: $0.response) == nil })
+        let cutOff = episodes.count { $0.stopReason == .length && JudgedResponse.said(in: $0.response) == nil }
+        return (cost, Double(cutOff) / Double(episodes.count))
     }
 }

@@ -16,6 +16,8 @@ struct ErrorBody: Decodable, Sendable {
     private(set) var status: Int?
     /// The wait that the message asks for, if the headers do not state it.
     private(set) var wait: Duration?
+    /// Whether it names one of Gemini's quotas for a day, whose advised wait of a minute does not help.
+    private(set) var isDailyQuota = false
 
     /// OpenAI's name of the cause; nil if there is none.
     var code: String? { codes.first }
@@ -41,6 +43,7 @@ struct ErrorBody: Decodable, Sendable {
             if Self.fieldNames.contains(name), case .string(let field) = value { fields.append(field) }
             if name == "loc", case .array(let place) = value, case .string(let field)? = place.last { fields.append(field) }
             if name == "retryDelay", case .string(let delay) = value { wait = wait ?? RetryAfter.span(delay).map { .seconds($0) } }
+            if name == "quotaId", case .string(let quota) = value, quota.contains("PerDay") { isDailyQuota = true }
             guard Self.codeNames.contains(name) || name == "statusCode" else { return }
             // 40301 is a kind of 403.
             let number = value.wholeNumber.map { $0 >= 40_000 ? $0 / 100 : $0 }

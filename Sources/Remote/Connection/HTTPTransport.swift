@@ -42,6 +42,7 @@ struct HTTPTransport: FileTransport {
             request.body = body
         }
         request.total = limit
+        request.receiveEvents = head.receiveEvents
         return try await client.answer(to: request)
     }
 

@@ -12,7 +12,7 @@ protocol Transport: Sendable {
     func close() async throws
 }
 
-/// The headers that differ from request to request.
+/// The headers that differ from request to request, and the receiver of a streamed answer.
 struct RequestHeaders: Sendable {
     static let json = "application/json"
     static let protobuf = "application/x-protobuf"
@@ -21,6 +21,8 @@ struct RequestHeaders: Sendable {
     var accept = json
     /// Sent in place of the transport's key.
     var token: Secret?
+    /// Gets the body of a successful `text/event-stream` piece by piece, which the reply then lacks.
+    var receiveEvents: (@Sendable (Data) -> Void)?
 }
 
 /// A transport that fetches files too.
@@ -63,6 +65,8 @@ struct Reply: Sendable, Hashable {
     var location: String?
     /// The headers by their lower-case names; the first of each name.
     var headers: [String: String] = [:]
+
+    var isSuccess: Bool { 200...299 ~= status }
 
     /// Whether the body is protobuf.
     var isProtobuf: Bool { headers["content-type"]?.lowercased().hasPrefix(RequestHeaders.protobuf) ?? false }

@@ -23,6 +23,8 @@ final class WebClient: Sendable {
         var idle: Duration?
         /// The file for a successful response's body; nil keeps the body in memory.
         var file: Destination?
+        /// Gets the body of a successful `text/event-stream` as it arrives; nil keeps that in memory too.
+        var receiveEvents: (@Sendable (Data) -> Void)?
     }
 
     /// A file that is written while it arrives.
@@ -188,6 +190,8 @@ private final class Exchange {
     private var status = 0
     private var headers: [String: String] = [:]
     private var body = Data()
+    /// The bytes of the body that have arrived, unless a file takes them.
+    private var received = 0
     private var file: IncomingFile?
     /// The error for which the rest of the response is rejected.
     private var refusal: (any Error)?
@@ -253,10 +257,10 @@ private final class Exchange {
                 try file.append(piece)
                 request.file?.tell(file.count)
             } else {
-                guard body.count + piece.count <= WebClient.longestAnswer else {
-                    throw TransportFault.tooLong(bytes: WebClient.longestAnswer)
-                }
-                body.append(piece)
+                received += piece.count
+                guard received <= WebClient.longestAnswer else { throw TransportFault.tooLong(bytes: WebClient.longestAnswer) }
+                let isStream = status == 200 && headers["content-type"]?.lowercased().hasPrefix("text/event-stream") == true
+                if isStream, let receive = request.receiveEvents { receive(piece) } else { body.append(piece) }
             }
             return true
         } catch {

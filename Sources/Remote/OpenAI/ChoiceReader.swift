@@ -64,10 +64,17 @@ struct ChoiceReader {
         // Small servers give no reason, or a nonstandard one.
         case nil, "", "null", "complete", "completed", "done", "finished": return .endOfText
         case "length", "max_tokens", "model_length", "max_output_tokens": return .length
-        case "content_filter", "refusal", "safety", "prohibited_content", "recitation", "sensitive": return nil
+        case let reason? where Self.isWithheld(reason): return nil
         case let other:
             throw .inconsistent(url: url, reason: "a completion has the unknown finish_reason '\(other ?? "")'")
         }
+    }
+
+    /// Whether a `finish_reason` says that a filter has withheld the response; Gemini names the cause after a colon.
+    static func isWithheld(_ reason: String) -> Bool {
+        let name = reason.lowercased().prefix { $0 != ":" }
+        let causes = ["refusal", "safety", "prohibited_content", "recitation", "sensitive", "blocklist", "spii", "guardrail_intervened"]
+        return name.hasSuffix("_filter") || name == "content_filtered" || causes.contains(String(name))
     }
 
     /// The tokens that spell the text, and those after it; nil if none are reported, or they spell another text.

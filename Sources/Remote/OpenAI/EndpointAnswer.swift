@@ -1,19 +1,10 @@
 import Autodidact
+import Texts
 
 /// An endpoint's response to a chat or text completion request.
 struct EndpointAnswer: Codable, Sendable, Hashable {
-    struct Usage: Codable, Sendable, Hashable {
-        let promptTokens: Int?
-        let completionTokens: Int?
-
-        private enum CodingKeys: String, CodingKey {
-            case promptTokens = "prompt_tokens"
-            case completionTokens = "completion_tokens"
-        }
-    }
-
     let choices: [EndpointChoice]
-    let usage: Usage?
+    let usage: EndpointUsage?
 
     /// Completions that ended at the limit without any output.
     static func unfinished(_ count: Int) -> EndpointAnswer {
@@ -33,6 +24,8 @@ struct EndpointChoice: Sendable, Hashable {
     let stopString: String?
     /// The tokens with their logprobs, if the server reports them.
     let tokens: [EndpointToken]?
+    /// The reasoning behind its tool calls, if the server wants it back.
+    private(set) var thoughts: Thoughts?
 
     init(index: Int? = nil, text: String, finishReason: String?, stopString: String? = nil, tokens: [EndpointToken]? = nil) {
         (self.index, self.text, self.finishReason, self.stopString, self.tokens) = (index, text, finishReason, stopString, tokens)
@@ -41,7 +34,7 @@ struct EndpointChoice: Sendable, Hashable {
 
 extension EndpointChoice: Codable {
     private enum CodingKeys: String, CodingKey {
-        case index, text, message, logprobs
+        case index, text, message, logprobs, thoughts
         case finishReason = "finish_reason"
         case stopReason = "stop_reason"
     }
@@ -62,6 +55,7 @@ extension EndpointChoice: Codable {
         let container = try decoder.container(keyedBy: CodingKeys.self)
         let finishReason = try container.decodeIfPresent(String.self, forKey: .finishReason)
         let text: String
+        var thoughts: Thoughts?
         if container.contains(.message) || !container.contains(.text) && finishReason != nil {
             // A choice that a filter has withheld may have no message at all.
             let message = try container.decodeIfPresent(Message.self, forKey: .message)
@@ -69,14 +63,17 @@ extension EndpointChoice: Codable {
                 ToolCall(id: "", name: call.function.name, arguments: call.function.arguments.flatMap { $0.isEmpty ? nil : $0 } ?? "{}")
             }
             text = ToolCall.text(message?.content?.text ?? message?.refusal ?? "", calling: calls)
+            if !calls.isEmpty { thoughts = Thoughts(in: try container.decode(JSONNode.self, forKey: .message)) }
         } else {
             text = try container.decode(String.self, forKey: .text)
+            thoughts = try container.decodeIfPresent(Thoughts.self, forKey: .thoughts)
         }
         self.init(
             index: try container.decodeIfPresent(Int.self, forKey: .index), text: text, finishReason: finishReason,
             // vLLM: a text, a token id, or null.
             stopString: (try? container.decodeIfPresent(String.self, forKey: .stopReason)) ?? nil,
             tokens: try container.decodeIfPresent(EndpointTokens.self, forKey: .logprobs)?.tokens)
+        self.thoughts = thoughts
     }
 
     /// Encodes the choice in a form that decodes to the same value.
@@ -87,6 +84,7 @@ extension EndpointChoice: Codable {
         try container.encodeIfPresent(finishReason, forKey: .finishReason)
         try container.encodeIfPresent(stopString, forKey: .stopReason)
         try container.encodeIfPresent(tokens.map(EndpointTokens.init), forKey: .logprobs)
+        try container.encodeIfPresent(thoughts, forKey: .thoughts)
     }
 }
 

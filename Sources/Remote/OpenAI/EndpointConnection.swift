@@ -12,15 +12,20 @@ struct EndpointConnection: Sendable {
     let budget: TokenBudget
     /// The request fields that the endpoint accepts.
     let dialect: LearnedDialect
+    /// The reasoning behind the tool calls of its replies.
+    let thoughts = KeptThoughts()
+    private let effort: String?
     private let route: EndpointRoute
 
     /// - Parameters:
     ///   - hasKey: Whether the transport sends a key, so that an error can distinguish a missing key from a wrong one.
     ///   - connections: The maximum number of concurrent requests.
+    ///   - effort: The reasoning effort of all requests; nil for the endpoint's default.
     init(
         to url: String, form: OpenAIOptions.Form, over transport: any Transport, hasKey: Bool = false, pacing: Pacing, budget: TokenBudget,
-        connections: Int = 64
+        connections: Int = 64, effort: String? = nil
     ) {
+        self.effort = effort
         (self.url, self.form, self.pacing, self.budget) = (url, form, pacing, budget)
         route = EndpointRoute(form.path, of: url, over: transport, hasKey: hasKey, pacing: pacing, connections: connections)
         dialect = LearnedDialect { [tell = pacing.tell] in tell("note: \(url) \($0)") }
@@ -31,6 +36,9 @@ struct EndpointConnection: Sendable {
 
     /// The statuses with which servers reject an unknown field or value, apart from temporary errors.
     private static let refusals: Set = [400, 404, 405, 422, 500, 501]
+
+    /// A prompt that leaves fewer tokens than these is too long.
+    private static let leastRoom = 16
 
     /// The waits before retrying after an invalid response: one may be corrupted in transit, but repeated ones are the server's fault.
     private static let rereadings: [Duration] = [.milliseconds(500), .seconds(1), .seconds(2)]
@@ -80,14 +88,27 @@ struct EndpointConnection: Sendable {
     func close() async throws { try await route.close() }
 
     /// The reply to a request in the endpoint's dialect; a rejected field is dropped and the request is sent again at once.
+    ///
+    /// A token limit that does not fit beside the prompt is lowered.
     private func reply(to request: EndpointRequest, isFinal: @Sendable (Int) -> Bool) async throws -> Reply {
+        var asked = request
+        asked.effort = effort
+        if case .messages(let messages) = request.prompt { asked.thoughts = thoughts.thoughts(in: messages) }
         while true {
-            var asked = request
             asked.dialect = dialect.now
             let body = try encoded(asked)
             let reply = try await route.post(body, within: pacing.attempt, isFinal: isFinal) { try budget.check(url) }
             // OpenAI's reasoning models answer 403 to unsupported fields.
-            guard [400, 403, 422].contains(reply.status), let refused = reply.refused else { return reply }
+            guard [400, 403, 413, 422].contains(reply.status), let refused = reply.refused else { return reply }
+            let limit = min(asked.maximumTokens, asked.dialect.mostTokens ?? .max)
+            if let (total, room) = refused.tokenLimit(asked: limit) {
+                // Newer versions of vLLM state only a lower bound of the prompt's length.
+                let next = asked.maximumTokens < request.maximumTokens ? min(room, limit / 2) : room
+                guard Self.leastRoom <= next, next < limit else { return reply }
+                asked.maximumTokens = next
+                dialect.change { $0.learn(totalTokens: total, room: next) }
+                continue
+            }
             dialect.change { $0.learn(from: refused, of: asked) }
             asked.dialect = dialect.now
             // If no optional field is to blame, the same request would be rejected again.
@@ -109,6 +130,12 @@ struct EndpointConnection: Sendable {
         }
         let answer = try route.decode(EndpointAnswer.self, from: reply)
         budget.add(answer.tokens(for: request))
+        if let billed = answer.usage?.billed {
+            dialect.change { dialect in
+                dialect.promptCounts.add(billed.prompt, of: request.prompt)
+                if billed.reasoning > 0 { dialect.reasons = true }
+            }
+        }
         return answer
     }
 }
@@ -169,17 +196,9 @@ extension EndpointAnswer {
     /// The tokens used; if the server does not count them, one for each byte, which is an upper bound.
     fileprivate func tokens(for request: EndpointRequest) -> Int {
         let prompt = usage?.promptTokens ?? request.prompt.bytes
-        let said = usage?.completionTokens ?? choices.reduce(0) { $0 + ($1.tokens?.count ?? $1.text.utf8.count) }
+        let counted = usage?.completionTokens.map { max($0, usage?.billed.completion ?? 0) }
+        let said = counted ?? choices.reduce(0) { $0 + ($1.tokens?.count ?? $1.text.utf8.count) }
         let (sum, isTooLarge) = max(0, prompt).addingReportingOverflow(max(0, said))
         return isTooLarge ? .max : sum
-    }
-}
-
-extension EndpointRequest.Prompt {
-    fileprivate var bytes: Int {
-        switch self {
-        case .messages(let messages): messages.reduce(0) { $0 + $1.content.utf8.count }
-        case .text(let text): text.utf8.count
-        }
     }
 }

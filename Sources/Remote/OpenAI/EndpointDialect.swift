@@ -14,6 +14,8 @@ import Synchronization
 /// - Gemini and Mistral: unknown fields and `seed`, which Mistral takes as `random_seed`.
 /// - TGI: `top_p: 1` and `temperature: 0`.
 /// - Groq: `n` above 1, and `logprobs`.
+/// - OpenAI from gpt-5.6 on: tools, unless `reasoning_effort` is `none`.
+/// - Gemini and DeepSeek: earlier tool calls without their `Thoughts`.
 struct EndpointDialect: Sendable, Hashable {
     /// The fields that are not sent any more.
     private(set) var refused: Set<RequestField> = []
@@ -25,6 +27,18 @@ struct EndpointDialect: Sendable, Hashable {
     private(set) var mostTokens: Int?
     /// Whether the model answers only with thinking disabled.
     private(set) var refusesThoughts = false
+    /// Whether chat completions take tools only with the reasoning effort `none`.
+    private(set) var callsToolsWithoutEffort = false
+    /// Whether the assistant's earlier messages need `reasoning_content`.
+    private(set) var wantsReasoningBack = false
+    /// Whether earlier tool calls need a thought signature.
+    private(set) var wantsSignatureBack = false
+    /// The most tokens of a prompt and its response together; nil if no request had too many.
+    private(set) var totalTokens: Int?
+    /// Whether the endpoint has counted tokens of reasoning.
+    var reasons = false
+    /// The counts of the prompts so far.
+    var promptCounts = PromptCounts()
     /// Whether responses were seen to close a thinking block that the server's template opened; truncated ones then have neither tag.
     var opensThoughts = false
     /// The fields that are sent to override the server's defaults.
@@ -44,9 +58,32 @@ struct EndpointDialect: Sendable, Hashable {
         neutral.subtract(fields)
     }
 
+    /// Asks for fewer completions at a time than a request that was refused.
+    mutating func askForFewer(than count: Int) { mostCompletions = min(mostCompletions, max(1, count / 2)) }
+
+    /// Learns the limit on prompt and response together, of which a prompt has left `room`.
+    ///
+    /// Later requests ask for less at once, in steps of an eighth; a prompt that takes more than half is treated as an exception.
+    mutating func learn(totalTokens total: Int, room: Int) {
+        totalTokens = total
+        let step = max(1, total / 8)
+        if 2 * room >= total { mostTokens = min(mostTokens ?? .max, room / step * step) }
+    }
+
+    /// Learns from an error what a conversation with tools needs, and returns whether that is new.
+    mutating func learnOfTools(from refusal: ErrorBody) -> Bool {
+        let before = self
+        let text = refusal.text.lowercased()
+        if refusal.names(.reasoningEffort), text.contains("tools"), text.contains("none") { callsToolsWithoutEffort = true }
+        if text.contains("reasoning_content"), text.contains("passed back") || text.contains("missing") { wantsReasoningBack = true }
+        if text.contains("thought_signature"), text.contains("missing") { wantsSignatureBack = true }
+        return self != before
+    }
+
     /// Learns from an error which fields to stop sending; fields that are required or have no substitute stay.
     mutating func learn(from refusal: ErrorBody, of request: EndpointRequest) {
         guard !refusal.exceedsContextLength, !refusal.isContentFiltered, !refusal.isOutputLimitReached else { return }
+        if request.offersTools, learnOfTools(from: refusal) { return }
         if refusal.names(.enableThinking), !refusesThoughts {
             refusesThoughts = true
             return
@@ -62,7 +99,7 @@ struct EndpointDialect: Sendable, Hashable {
                 } else if field == .maxTokens && request.maximumTokens > 0 {
                     leaveOut([field])
                 }
-            case .enableThinking, .echo, .model, .messages, .prompt: break
+            case .enableThinking, .reasoningEffort, .echo, .model, .messages, .prompt: break
             case .temperature:
                 if request.temperature == 0 && request.dialect.coldest < 1 {
                     // First the lowest temperature, then the default; a request that was sent earlier teaches nothing new.
@@ -74,7 +111,7 @@ struct EndpointDialect: Sendable, Hashable {
             case .topK:
                 guard request.topK == nil, request.dialect.allTokens == allTokens else { break }
                 if allTokens == -1 { allTokens = 0 } else { leaveOut([field]) }
-            case .count: mostCompletions = min(mostCompletions, max(1, request.count / 2))
+            case .count: askForFewer(than: request.count)
             default: leaveOut([field])
             }
         }
@@ -84,6 +121,15 @@ struct EndpointDialect: Sendable, Hashable {
     var losses: [String] {
         var losses: [String] = []
         if let mostTokens { losses.append("generates at most \(mostTokens) tokens, so that longer responses are truncated") }
+        if let totalTokens {
+            losses.append("takes \(totalTokens) tokens in a request, so a response gets only those that its prompt leaves")
+        }
+        if let cut = promptCounts.cut {
+            losses.append(
+                "seems to cut prompts to \(cut) tokens without an error, so the model reads only a part of them; raise its context, "
+                    + "for Ollama with OLLAMA_CONTEXT_LENGTH")
+        }
+        if callsToolsWithoutEffort { losses.append("takes tools only with the reasoning effort none") }
         if refusesThoughts { losses.append("answers only with thinking disabled") }
         if refused.isSuperset(of: [.seed, .randomSeed]) {
             losses.append("accepts no seed, so the same request may get a different response each time")
@@ -108,7 +154,7 @@ struct EndpointDialect: Sendable, Hashable {
 extension ErrorBody {
     /// Other words by which servers name a field.
     private static let otherNames: [RequestField: [String]] = [
-        .count: ["candidatecount"], .frequencyPenalty: ["penalty"], .presencePenalty: ["penalty"],
+        .count: ["candidatecount", "ncmpl"], .frequencyPenalty: ["penalty"], .presencePenalty: ["penalty"],
     ]
     /// Fields whose names are words that may occur in any sentence.
     private static let words: Set<RequestField> = [.count, .stop, .echo]

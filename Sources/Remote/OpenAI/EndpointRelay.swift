@@ -12,6 +12,9 @@ package final class EndpointRelay: Sendable {
     private let route: EndpointRoute
     private let pacing: Pacing
     private let capacity: Int
+    private let key: Secret?
+    /// The features that only a relay uses; `hasResponses` is nil until a client needs that route.
+    private let features = Mutex<(hasResponses: Bool?, takesStreamOptions: Bool)>((nil, true))
     /// The open requests, and the last fault that the owner was told of.
     private let state = Mutex<(open: Int, fault: String?)>((0, nil))
 
@@ -26,32 +29,77 @@ package final class EndpointRelay: Sendable {
         if let key { transport = KeyHidingTransport(transport: transport, key: key) }
         route = EndpointRoute(
             options.form.path, of: url, over: transport, hasKey: key != nil, pacing: pacing, connections: options.connections)
+        self.key = key
         (self.policy, self.pacing, capacity) = (policy, pacing, options.connections + waiting)
     }
 
     /// Closes the connections.
     package func close() async throws { try await route.close() }
 
-    /// Posts a request, and returns the reply if it has completions or says that the token limit left no room for any.
+    /// Whether a stream may be asked to end with its token counts.
+    var takesStreamOptions: Bool { features.withLock { $0.takesStreamOptions } }
+
+    /// Asks no more streams for their token counts.
+    func leaveOutStreamOptions() { features.withLock { $0.takesStreamOptions = false } }
+
+    /// Whether the endpoint has the route `responses`; the first call finds that out with a request of its own.
     ///
     /// - Throws: `RelayFailure` or `CancellationError`.
-    func post(_ body: Data) async throws -> Reply {
+    func hasResponses() async throws -> Bool {
+        if let known = features.withLock({ $0.hasResponses }) { return known }
+        let probe: [String: JSONNode] = [
+            "model": .string(policy.address.model), "input": .string("Say OK."), "max_output_tokens": .number("16"), "store": .bool(false),
+        ]
+        let reply = try await post(Data(JSONNode.object(probe).text.utf8), forResponses: true)
+        // Other errors may pass, and say nothing about the route.
+        guard reply.isSuccess || [400, 404, 405, 422, 501].contains(reply.status) else { return false }
+        if let billed = EndpointUsage.stated(in: reply.body)?.billed { policy.connection.budget.add(billed.prompt + billed.completion) }
+        let hasOutput = reply.isSuccess && JSONObjectText(String(decoding: reply.body, as: UTF8.self))?.elements(of: "output") != nil
+        features.withLock { $0.hasResponses = hasOutput }
+        return hasOutput
+    }
+
+    /// An event of a stream without the key, which an error may repeat.
+    func hidingKey(in event: String) -> String { event.contains("error") ? key?.hidden(in: event) ?? event : event }
+
+    /// Posts a request, and returns its reply of any status.
+    ///
+    /// - Parameter events: Takes the body if the endpoint streams it.
+    /// - Throws: `RelayFailure` or `CancellationError`.
+    func post(_ body: Data, forResponses: Bool = false, events: EventStream? = nil) async throws -> Reply {
         let open = state.withLock { state in
             state.open += 1
             return state.open
         }
         defer { state.withLock { $0.open -= 1 } }
         guard open <= capacity else { throw RelayFailure.busy }
-        let reply: Reply
+        var head = RequestHeaders()
+        if let events { head.receiveEvents = { events.add($0) } }
+        let route = forResponses ? route.sibling("responses") : route
         do {
-            reply = try await route.post(body, within: pacing.attempt, isFinal: { _ in true }) { [policy] in
+            return try await route.post(body, head: head, within: pacing.attempt, isFinal: { _ in true }) { [policy] in
+                // The client would get the first events twice.
+                if events?.hasBegun == true { throw OpenAIError.unreachable(url: route.place, reason: "its stream broke off") }
                 try policy.connection.budget.check(policy.address.url)
             }
         } catch let error as OpenAIError {
             throw failure(error)
         }
-        guard 200...299 ~= reply.status || reply.refused?.isOutputLimitReached == true else { throw failure(route.refusal(reply), reply) }
-        return reply
+    }
+
+    /// The failure for the error with which a stream has ended.
+    func failure(inStream error: ErrorBody) -> RelayFailure {
+        let said = JSONNode.object(["error": .object(["message": .string(error.text), "code": error.code.map(JSONNode.string) ?? .null])])
+        let reply = Reply(status: error.status ?? error.impliedStatus, body: Data((key?.hidden(in: said.text) ?? said.text).utf8))
+        return failure(route.refusal(reply), reply)
+    }
+
+    /// Throws the failure of a reply that is no success.
+    ///
+    /// - Parameter mayBeUnfinished: Whether to accept one that says that the token limit left no room for any text.
+    func check(_ reply: Reply, mayBeUnfinished: Bool = true) throws(RelayFailure) {
+        if reply.isSuccess || mayBeUnfinished && reply.refused?.isOutputLimitReached == true { return }
+        throw failure(route.refusal(reply), reply)
     }
 
     /// Decodes the body of a successful reply.

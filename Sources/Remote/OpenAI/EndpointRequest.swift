@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Texts
 
 /// A field of a request, by its name on the wire.
 enum RequestField: String, Sendable, Hashable, CaseIterable, CodingKey {
@@ -24,6 +25,7 @@ enum RequestField: String, Sendable, Hashable, CaseIterable, CodingKey {
     case repeatPenalty = "repeat_penalty"
     /// Alibaba's, which some of its models want to be false unless the response is streamed.
     case enableThinking = "enable_thinking"
+    case reasoningEffort = "reasoning_effort"
 
     /// The fields for which a server has its own default, each with the value that has no effect.
     ///
@@ -46,7 +48,7 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
 
     let model: String
     let prompt: Prompt
-    let maximumTokens: Int
+    var maximumTokens: Int
     var temperature: Float = 1
     var topP: Float = 1
     /// How many of the most probable tokens are kept; nil for all.
@@ -61,6 +63,12 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
     var echo = false
     /// Members of the request as JSON text, such as `"tools": […]`: templates write their members in the order in which they come.
     var verbatim: [String] = []
+    /// Whether those members have tools.
+    var offersTools = false
+    /// The reasoning effort that the user has chosen; nil for the endpoint's default.
+    var effort: String?
+    /// The reasoning behind earlier tool calls, by the index of their message.
+    var thoughts: [Int: Thoughts] = [:]
     /// The fields that the endpoint accepts, and their names.
     var dialect = EndpointDialect()
 
@@ -68,7 +76,9 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
     var fields: [(field: RequestField, value: any Encodable)] {
         var fields: [(RequestField, any Encodable)] = [(.model, model)]
         switch prompt {
-        case .messages(let messages): fields.append((.messages, messages))
+        case .messages(let messages):
+            let written = messages.enumerated().map { thoughts[$0, default: Thoughts()].added(to: $1.members, in: dialect) }
+            fields.append((.messages, written))
         case .text(let text): fields.append((.prompt, text))
         }
         func add(_ field: RequestField, _ value: any Encodable, if isWanted: Bool = true) {
@@ -80,6 +90,7 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
         }
         fields.append((dialect.takes(.maxTokens) ? .maxTokens : .maxCompletionTokens, min(maximumTokens, dialect.mostTokens ?? .max)))
         if dialect.refusesThoughts { fields.append((.enableThinking, false)) }
+        if let effort = effort ?? (offersTools && dialect.callsToolsWithoutEffort ? "none" : nil) { add(.reasoningEffort, effort) }
         add(.temperature, temperature == 0 ? dialect.coldest : temperature)
         add(.topP, topP)
         if let kept = topK ?? dialect.allTokens { add(.topK, kept) }

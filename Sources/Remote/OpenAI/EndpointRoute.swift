@@ -4,8 +4,9 @@ import Foundation
 /// One path of an OpenAI-compatible endpoint: posts requests to it, retries them if that can help, and names its refusals.
 struct EndpointRoute: Sendable {
     /// The URL of requests.
-    let place: String
-    private let path: String
+    var place: String { "\(url)/\(path)" }
+    private let url: String
+    private var path: String
     private let pacing: Pacing
     private let coordinator: RetryCoordinator
     private let concurrency: ConcurrencyLimit
@@ -16,9 +17,16 @@ struct EndpointRoute: Sendable {
     ///   - hasKey: Whether the transport sends a key, so that an error can distinguish a missing key from a wrong one.
     ///   - connections: The maximum number of concurrent requests.
     init(_ path: String, of url: String, over transport: any Transport, hasKey: Bool, pacing: Pacing, connections: Int) {
-        (place, self.path, self.pacing, self.transport, self.hasKey) = ("\(url)/\(path)", path, pacing, transport, hasKey)
+        (self.url, self.path, self.pacing, self.transport, self.hasKey) = (url, path, pacing, transport, hasKey)
         coordinator = RetryCoordinator(with: url, pacing: pacing)
         concurrency = ConcurrencyLimit(most: connections)
+    }
+
+    /// Another path of the same endpoint, which shares the connections and their limit.
+    func sibling(_ path: String) -> EndpointRoute {
+        var route = self
+        route.path = path
+        return route
     }
 
     /// Sends an idempotent request until there is a final reply, of any status.
@@ -29,9 +37,10 @@ struct EndpointRoute: Sendable {
     ///   - check: Runs before each attempt, and throws to prevent it.
     /// - Throws: `OpenAIError` or `CancellationError`.
     func post(
-        _ body: Data, within limit: Duration, isFinal: @Sendable (Int) -> Bool = { _ in false }, check: @Sendable () throws -> Void = {}
+        _ body: Data, head: RequestHeaders = RequestHeaders(), within limit: Duration, isFinal: @Sendable (Int) -> Bool = { _ in false },
+        check: @Sendable () throws -> Void = {}
     ) async throws -> Reply {
-        try await concurrency.admit { try await exchange(body, within: limit, isFinal: isFinal, check: check) }
+        try await concurrency.admit { try await exchange(body, head: head, within: limit, isFinal: isFinal, check: check) }
     }
 
     /// Decodes the body of a successful reply.
@@ -63,13 +72,15 @@ struct EndpointRoute: Sendable {
         return .refused(url: place, status: reply.status, said: reply.refusal)
     }
 
-    private func exchange(_ body: Data, within limit: Duration, isFinal: (Int) -> Bool, check: () throws -> Void) async throws -> Reply {
+    private func exchange(_ body: Data, head: RequestHeaders, within limit: Duration, isFinal: (Int) -> Bool, check: () throws -> Void)
+        async throws -> Reply
+    {
         let outcome = try await coordinator.ask(isIdempotent: true) {
-            isFinal($0.status) || $0.status == 429 && $0.refused?.isOutOfCredit == true
+            isFinal($0.status) || $0.status == 429 && $0.refused.map { $0.isOutOfCredit || $0.isDailyQuota } == true
         } _: {
             try check()
             let sentAt = pacing.clock.monotonic()
-            let result = try await transport.attempt(path, body: body, within: limit).asMeant
+            let result = try await transport.attempt(path, body: body, head: head, within: limit).asMeant
             if result.attempt.isOverloaded {
                 concurrency.note { [now = pacing.clock.monotonic()] in $0.rejected(sentAt: sentAt, now: now) }
             } else if case .reply(let reply) = result, 200...299 ~= reply.status {

@@ -27,20 +27,11 @@ final class MeteredTransport: Transport {
         let n: Int?
     }
 
-    private struct Answer: Decodable {
-        struct Usage: Decodable {
-            let promptTokens: Int?
-            let completionTokens: Int?
-            /// Some providers count reasoning only here.
-            let totalTokens: Int?
-        }
-
-        let usage: Usage?
-    }
-
     func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply {
         guard let body else { return try await transport.exchange(path, body: nil, head: head, within: limit) }
-        let request = try Self.decoded(Request.self, from: body)
+        let decoder = JSONDecoder()
+        decoder.keyDecodingStrategy = .convertFromSnakeCase
+        let request = try decoder.decode(Request.self, from: body)
         let written = (request.maxTokens ?? request.maxCompletionTokens ?? 0) * (request.n ?? 1)
         let most = Spending(calls: 1, tokens: body.count + added.withLock { $0 } + written)
         let result = try await meter.paying(atMost: most) {
@@ -68,8 +59,7 @@ final class MeteredTransport: Transport {
         case .reply(let reply) where !(200...299).contains(reply.status):
             return reply.refused?.isOutputLimitReached == true ? nil : Spending(calls: 1)
         case .reply(let reply):
-            // The connection reports a body that cannot be read.
-            guard let usage = (try? Self.decoded(Answer.self, from: reply.body))?.usage, let prompt = usage.promptTokens else {
+            guard let usage = EndpointUsage.stated(in: reply.body), let prompt = usage.promptTokens else {
                 tellOfNoUsage.withLock { $0.take() }?()
                 return Spending(calls: 1, tokens: bytes + min(written, reply.body.count))
             }
@@ -78,11 +68,5 @@ final class MeteredTransport: Transport {
             added.withLock { $0 = max($0, 2 * (tokens - bytes - written)) }
             return Spending(calls: 1, tokens: tokens)
         }
-    }
-
-    private static func decoded<Value: Decodable>(_ type: Value.Type, from data: Data) throws -> Value {
-        let decoder = JSONDecoder()
-        decoder.keyDecodingStrategy = .convertFromSnakeCase
-        return try decoder.decode(type, from: data)
     }
 }

@@ -26,6 +26,8 @@ public struct OpenAIOptions: Sendable, Hashable, Codable {
     public var connections: Int
     /// How many tokens may be used, prompts included, before requests stop; 0 for no limit.
     public var tokenBudget: Int
+    /// The `reasoning_effort` of requests, such as `low`; nil for the endpoint's default.
+    public var reasoningEffort: String?
 
     /// The defaults are chat, eight concurrent requests and no token limit.
     public init(form: Form = .chat, connections: Int = 8, tokenBudget: Int = 0) {
@@ -60,6 +62,9 @@ public struct OpenAIPolicy: Policy {
 
     /// Whether a response was seen to close a thinking block that the server's template opened.
     public var opensThoughts: Bool { connection.dialect.now.opensThoughts }
+
+    /// Whether the endpoint has counted tokens of reasoning, which take a part of the token limit.
+    package var reasons: Bool { connection.dialect.now.reasons }
 
     /// The largest possible value: the endpoint has its own tokens, and reports a prompt that is too long.
     public var contextLength: Int { text.contextLength }
@@ -122,7 +127,7 @@ extension OpenAIPolicy {
     ) async throws -> OpenAIPolicy {
         let connection = EndpointConnection(
             to: address.url, form: options.form, over: transport, hasKey: hasKey, pacing: pacing,
-            budget: TokenBudget(options.tokenBudget), connections: options.connections)
+            budget: TokenBudget(options.tokenBudget), connections: options.connections, effort: options.reasoningEffort)
         do {
             let traits = try await EndpointProbe(connection: connection, model: address.model).traits()
             connection.dialect.settle()
@@ -214,6 +219,7 @@ extension OpenAIPolicy {
             asked.stop = sendsStops ? options.stopStrings : []
             asked.wantsLogprobs = traits.reportsTokens
             asked.verbatim = verbatim.compactMap(\.self)
+            asked.offersTools = conversation?.tools != nil
             return Share(place: place, request: asked)
         }
     }
@@ -225,16 +231,24 @@ extension OpenAIPolicy {
             if answer.choices.contains(where: { $0.text.contains("</think>") && !$0.text.contains("<think>") }) {
                 connection.dialect.change { $0.opensThoughts = true }
             }
+            if case .messages(let messages) = request.prompt {
+                for choice in answer.choices {
+                    if let thoughts = choice.thoughts { connection.thoughts.keep(thoughts, ofReply: choice.text, to: messages) }
+                }
+            }
             let inOrder = answer.choices.enumerated().sorted { ($0.element.index ?? $0.offset) < ($1.element.index ?? $1.offset) }
             let counted = request.count == 1 ? answer.usage?.completionTokens : nil
             return try inOrder.map { try reader.completion(of: $0.element, counted: counted) }
         }
-        if let kept = answers?.answer(to: request, at: address.url) { return try read(kept) }
+        // An answer at another effort is another answer.
+        let source = address.url + (self.options.reasoningEffort.map { " " + $0 } ?? "")
+        if let kept = answers?.answer(to: request, at: source) { return try read(kept) }
         do {
             let (answer, completions) = try await connection.ask(request) { ($0, try read($0)) }
-            answers?.keep(answer, to: request, at: address.url)
+            answers?.keep(answer, to: request, at: source)
             return completions
         } catch let error as OpenAIError {
+            if try await refusesCount(of: request, with: error) { connection.dialect.change { $0.askForFewer(than: request.count) } }
             // By now the endpoint may be known to return fewer completions per request.
             let most = connection.dialect.now.mostCompletions
             if most < request.count { return try await completions(of: request, by: most, options) }
@@ -244,6 +258,16 @@ extension OpenAIPolicy {
             }
             return Array(repeating: .missing("\(error)"), count: request.count)
         }
+    }
+
+    /// Whether a refusal that names no field is one of the number of completions; the probe has asked for only two.
+    private func refusesCount(of request: EndpointRequest, with error: OpenAIError) async throws -> Bool {
+        guard case .refused(_, let status, _) = error, [400, 422].contains(status), request.count > 2,
+            request.count <= connection.dialect.now.mostCompletions
+        else { return false }
+        var plainest = EndpointProbe.plainest(address.model, in: connection.form)
+        plainest.count = request.count
+        return try await connection.tries(plainest) == nil
     }
 
     /// The completions of a request in parts of at most `most`, which have seeds of their own.

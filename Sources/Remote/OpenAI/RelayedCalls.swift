@@ -1,11 +1,18 @@
 package import Autodidact
 import Foundation
 import Synchronization
+package import Texts
 
 /// The calls to an endpoint that answer one request of a server's client, with the tokens that the endpoint counts for them.
 package final class RelayedCalls: Sendable {
     private let relay: EndpointRelay
     private let counted = Mutex((prompt: 0, cached: 0, completion: 0, reasoning: 0))
+
+    /// The answer of an endpoint that treats a limit without room for any text as an error.
+    private static let unfinished = #"{"choices":[{"index":0,"message":{"role":"assistant","content":""},"finish_reason":"length"}]}"#
+
+    /// The tokens of reasoning that the budget assumes for a stream which the client or the endpoint has broken off.
+    private static let unseenTokens = 4_096
 
     /// No calls yet.
     package init(through relay: EndpointRelay) { self.relay = relay }
@@ -18,43 +25,158 @@ package final class RelayedCalls: Sendable {
         let shared = relay.policy
         // The relay counts the tokens and limits the connections.
         let connection = EndpointConnection(
-            to: shared.address.url, form: shared.options.form, over: self, pacing: shared.connection.pacing, budget: TokenBudget(0))
+            to: shared.address.url, form: shared.options.form, over: self, pacing: shared.connection.pacing, budget: TokenBudget(0),
+            effort: shared.options.reasoningEffort)
         connection.dialect.change { $0 = shared.connection.dialect.now }
         return OpenAIPolicy(
             name: shared.address.model, address: shared.address, options: shared.options, traits: shared.traits, connection: connection,
             text: EndpointText(form: shared.options.form))
     }
 
+    /// Whether the endpoint has the route `responses`, or else `chat/completions`.
+    ///
+    /// - Throws: `RelayFailure` or `CancellationError`.
+    package func hasRoute(forResponses: Bool) async throws -> Bool {
+        guard relay.policy.options.form == .chat else { return false }
+        return forResponses ? try await relay.hasResponses() : true
+    }
+
+    /// Sends a client's own request, for the endpoint's model and with the fields that the dialect knows in its spelling.
+    ///
+    /// - Parameter receive: Gets each server-sent event as it arrives, without the blank line that ends it.
+    /// - Returns: The body of an answer that was not streamed; else nil.
+    /// - Throws: `RelayFailure` or `CancellationError`.
+    package func forward(_ request: JSONObjectText, forResponses: Bool, receive: @escaping @Sendable (String) -> Void) async throws
+        -> JSONObjectText?
+    {
+        var dialect = relay.policy.connection.dialect.now
+        var asksForUsage = request["stream"] == "true" && relay.takesStreamOptions
+        let events = EventStream { [relay] in receive(relay.hidingKey(in: $0)) }
+        func post() async throws -> Reply {
+            var request = request
+            if forResponses {
+                adapt(forResponses: &request, to: dialect)
+            } else {
+                try adapt(&request, to: dialect)
+                Self.addPlaceholders(to: &request, in: dialect)
+                // Without the counts the budget would miss the tokens of reasoning.
+                var options = request["stream_options"].flatMap { JSONObjectText($0) } ?? JSONObjectText()
+                options["include_usage"] = "true"
+                request["stream_options"] = asksForUsage ? options.text : nil
+            }
+            return try await send(request.text, forResponses: forResponses, events: events)
+        }
+        var reply = try await post()
+        // Only this request learns from a refusal.
+        while !forResponses, [400, 422].contains(reply.status), let refused = reply.refused {
+            let dropsOptions = asksForUsage && refused.text.contains("stream_options")
+            guard dropsOptions || request["tools"] != nil && dialect.learnOfTools(from: refused) else { break }
+            if dropsOptions { asksForUsage = false }
+            reply = try await post()
+            if dropsOptions && reply.isSuccess && request["stream_options"] == nil { relay.leaveOutStreamOptions() }
+        }
+        if let error = events.error { throw relay.failure(inStream: error) }
+        if events.hasBegun { return nil }
+        try relay.check(reply, mayBeUnfinished: !forResponses)
+        return try answer(in: reply.isSuccess ? reply : Reply(status: 200, body: Data(Self.unfinished.utf8)), forResponses: forResponses)
+    }
+
     /// Asks once for the next message of a conversation, which is sent as `OpenAIPolicy` sends it.
     ///
-    /// - Parameters:
-    ///   - maximumTokens, seed: Nil to send none.
-    ///   - members: Further members of the request as JSON texts, which replace the dialect's neutral values.
+    /// - Parameter members: Further members of the request, which replace the dialect's neutral values.
     /// - Returns: The texts, with tool calls in the tagged form.
     /// - Throws: `RelayFailure` or `CancellationError`.
-    package func choices(
-        continuing conversation: AskedConversation, count: Int, isGreedy: Bool, maximumTokens: Int?, seed: Int?, members: [String: String]
-    ) async throws -> [(text: String, stopReason: StopReason)] {
+    package func choices(continuing conversation: AskedConversation, count: Int, members: JSONObjectText) async throws
+        -> [(text: String, stopReason: StopReason)]
+    {
         let shared = relay.policy
-        var request = EndpointRequest(
-            model: shared.address.model, prompt: try shared.text.prompt(of: try shared.text.prompt(of: conversation)),
-            maximumTokens: maximumTokens ?? 0, temperature: isGreedy ? 0 : 1, seed: seed ?? 0)
-        request.dialect = shared.connection.dialect.now
-        let unstated: [RequestField] =
-            (maximumTokens == nil ? [.maxTokens, .maxCompletionTokens] : []) + (seed == nil ? [.seed, .randomSeed] : [])
-        var members = members
-        (members["tools"], members["chat_template_kwargs"]) = (conversation.tools, conversation.arguments)
-        if count > 1 { members[RequestField.count.rawValue] = "\(count)" }
-        for (field, value) in request.fields where !unstated.contains(field) && members[field.rawValue] == nil {
-            members[field.rawValue] = String(decoding: try JSONEncoder().encode(value), as: UTF8.self)
+        var asked = EndpointRequest(
+            model: shared.address.model, prompt: try shared.text.prompt(of: try shared.text.prompt(of: conversation)), maximumTokens: 0,
+            seed: 0)
+        asked.dialect = shared.connection.dialect.now
+        func post() async throws -> Reply {
+            var request = members
+            request["tools"] = conversation.tools
+            request["chat_template_kwargs"] = conversation.arguments
+            if count > 1 { request[RequestField.count.rawValue] = "\(count)" }
+            for (field, value) in asked.fields where field == .messages || field == .prompt {
+                request[field.rawValue] = try Self.json(value)
+            }
+            try adapt(&request, to: asked.dialect)
+            return try await send(request.text)
         }
-        let reply = try await post(Data("{\(members.sorted { $0.key < $1.key }.map { "\"\($0)\":\($1)" }.joined(separator: ","))}".utf8))
-        let answer = 200...299 ~= reply.status ? try relay.decode(EndpointAnswer.self, from: reply) : .unfinished(count)
+        var reply = try await post()
+        // Only this request learns from the refusal.
+        while conversation.tools != nil, let refused = reply.isSuccess ? nil : reply.refused, asked.dialect.learnOfTools(from: refused) {
+            reply = try await post()
+        }
+        try relay.check(reply)
+        let answer = reply.isSuccess ? try relay.decode(EndpointAnswer.self, from: reply) : .unfinished(count)
         guard answer.choices.count == count else {
             let reason = "\(count) completions were requested, but \(answer.choices.count) were returned"
             throw relay.failure(.inconsistent(url: shared.address.url, reason: reason))
         }
         return try answer.choices.sorted { $0.index ?? 0 < $1.index ?? 0 }.map { ($0.text, try stopReason(of: $0)) }
+    }
+
+    /// Names the model in a request for completions, spells its token limit and seed as the endpoint does, and adds the neutral values.
+    private func adapt(_ request: inout JSONObjectText, to dialect: EndpointDialect) throws {
+        func take(_ fields: RequestField...) -> Int? {
+            guard let value = fields.lazy.compactMap({ [request] in request[$0.rawValue].flatMap { Int($0) } }).first else { return nil }
+            for field in fields { request[field.rawValue] = nil }
+            return value
+        }
+        let limit = take(.maxCompletionTokens, .maxTokens).flatMap { $0 < 0 ? nil : $0 }
+        let seed = take(.seed)
+        let isGreedy = request.value(of: RequestField.temperature.rawValue) == .number("0")
+        if isGreedy { request[RequestField.temperature.rawValue] = nil }
+        for (field, value) in RequestField.neutral.merging([.temperature: 1, .topP: 1], uniquingKeysWith: { $1 }) {
+            if !dialect.takes(field), request.value(of: field.rawValue) == .number("\(value)") { request[field.rawValue] = nil }
+        }
+        request[RequestField.model.rawValue] = nil
+        var plain = EndpointRequest(
+            model: relay.policy.address.model, prompt: .text(""), maximumTokens: limit ?? 0, temperature: isGreedy ? 0 : 1, seed: seed ?? 0)
+        plain.dialect = dialect
+        plain.effort = relay.policy.options.reasoningEffort
+        plain.offersTools = request["tools"] != nil
+        let unstated: [RequestField] =
+            (limit == nil ? [.maxTokens, .maxCompletionTokens] : []) + (seed == nil ? [.seed, .randomSeed] : [])
+        for (field, value) in plain.fields where field != .prompt && !unstated.contains(field) && request[field.rawValue] == nil {
+            request[field.rawValue] = try Self.json(value)
+        }
+    }
+
+    /// The same for the route `responses`, whose fields have one spelling.
+    private func adapt(forResponses request: inout JSONObjectText, to dialect: EndpointDialect) {
+        request["model"] = JSONNode.string(relay.policy.address.model).text
+        if request.value(of: "temperature") == .number("0") {
+            request["temperature"] = dialect.takes(.temperature) ? "\(dialect.coldest)" : nil
+        }
+        if let effort = relay.policy.options.reasoningEffort, request["reasoning"] == nil {
+            request["reasoning"] = JSONNode.object(["effort": .string(effort)]).text
+        }
+    }
+
+    /// Adds the thoughts that the endpoint misses in the client's messages, such as those that the server's memory has written.
+    private static func addPlaceholders(to request: inout JSONObjectText, in dialect: EndpointDialect) {
+        guard dialect.wantsReasoningBack || dialect.wantsSignatureBack, let messages = request.elements(of: "messages") else { return }
+        let completed: [String] = messages.map { text in
+            guard case .object(let members)? = try? JSONNode.read(text, keepsNumbers: true) else { return text }
+            return Thoughts().added(to: members, in: dialect).text
+        }
+        request.setElements(of: "messages", to: completed)
+    }
+
+    private static func json(_ value: any Encodable) throws -> String { String(decoding: try JSONEncoder().encode(value), as: UTF8.self) }
+
+    /// The body of a successful reply, unless it is no answer or a filter has withheld it.
+    private func answer(in reply: Reply, forResponses: Bool) throws(RelayFailure) -> JSONObjectText {
+        let list = forResponses ? "output" : "choices"
+        guard let body = JSONObjectText(String(decoding: reply.body, as: UTF8.self)), case .array(let items)? = body.value(of: list) else {
+            throw relay.failure(.unreadable(url: relay.policy.address.url, field: list, reason: "it is missing"))
+        }
+        for case .string(let reason)? in items.map({ $0[["finish_reason"]] }) where ChoiceReader.isWithheld(reason) { throw .filtered }
+        return body
     }
 
     private func stopReason(of choice: EndpointChoice) throws(RelayFailure) -> StopReason {
@@ -69,44 +191,39 @@ package final class RelayedCalls: Sendable {
         return ending.stopReason
     }
 
-    /// Posts a request and counts its tokens; without the endpoint's counts, the budget pays one for each byte.
-    private func post(_ body: Data) async throws -> Reply {
-        let reply = try await relay.post(body)
-        let usage = 200...299 ~= reply.status ? try relay.decode(CountedAnswer.self, from: reply).usage : nil
-        let counts = [usage?.prompt, usage?.promptDetails?.cached, usage?.completion, usage?.completionDetails?.reasoning]
-            .map { min(max(0, $0 ?? 0), Int(Int32.max)) }
-        relay.policy.connection.budget.add(usage?.prompt == nil ? body.count + reply.body.count : counts[0] + counts[2])
-        counted.withLock { $0 = ($0.prompt + counts[0], $0.cached + counts[1], $0.completion + counts[2], $0.reasoning + counts[3]) }
+    /// Posts a request and counts its tokens, also those of a stream that breaks off.
+    ///
+    /// Without the endpoint's counts, the budget pays a token for each byte, or for each event of a stream.
+    private func send(_ body: String, forResponses: Bool = false, events: EventStream? = nil) async throws -> Reply {
+        func count(_ usage: EndpointUsage?, otherwise written: Int) {
+            guard let billed = usage?.billed else { return relay.policy.connection.budget.add(body.utf8.count + written) }
+            relay.policy.connection.budget.add(billed.prompt + billed.completion)
+            counted.withLock { sum in
+                sum.prompt += billed.prompt
+                sum.cached += billed.cached
+                sum.completion += billed.completion
+                sum.reasoning += billed.reasoning
+            }
+        }
+        var unseen = Self.unseenTokens
+        defer { if let events, events.hasBegun { count(events.usage, otherwise: events.count + unseen) } }
+        let reply = try await relay.post(Data(body.utf8), forResponses: forResponses, events: events)
+        events?.finish()
+        unseen = 0
+        if events?.hasBegun != true, reply.isSuccess || reply.refused?.isOutputLimitReached == true {
+            count(EndpointUsage.stated(in: reply.body), otherwise: reply.body.count)
+        }
         return reply
     }
 }
 
 extension RelayedCalls: Transport {
     func exchange(_ path: String, body: Data?, head: RequestHeaders, within limit: Duration) async throws -> Reply {
-        try await post(body ?? Data())
+        let reply = try await send(String(decoding: body ?? Data(), as: UTF8.self))
+        try relay.check(reply)
+        return reply
     }
 
     /// The connections belong to the relay.
     func close() {}
-}
-
-/// The token counts of a response.
-private struct CountedAnswer: Decodable {
-    struct Usage: Decodable {
-        let prompt: Int?, completion: Int?
-        let promptDetails: Details?, completionDetails: Details?
-
-        private enum CodingKeys: String, CodingKey {
-            case prompt = "prompt_tokens", completion = "completion_tokens"
-            case promptDetails = "prompt_tokens_details", completionDetails = "completion_tokens_details"
-        }
-    }
-
-    struct Details: Decodable {
-        let cached: Int?, reasoning: Int?
-
-        private enum CodingKeys: String, CodingKey { case cached = "cached_tokens", reasoning = "reasoning_tokens" }
-    }
-
-    let usage: Usage?
 }

@@ -152,9 +152,17 @@ extension UseStore {
     ) throws(StoreError) -> [MemoryEntry] {
         var conditions = isOnTrial ? [("standing = ?", MemoryEntry.Standing.onTrial.rawValue)] : []
         if let words {
-            let wanted = Self.words(of: words)
-            if wanted.isEmpty { return [] }
-            conditions.append(("id IN (SELECT rowid FROM memory_words WHERE memory_words MATCH ?)", wanted.joined(separator: " ")))
+            let parts = words.split { $0.isWhitespace || $0.isPunctuation && !$0.isASCII }
+            // The index knows only words between spaces.
+            let unspaced = parts.filter { $0.unicodeScalars.contains(where: Wording.isUnspaced) }
+            let wanted = Self.words(of: parts.filter { !unspaced.contains($0) }.joined(separator: " "))
+            if wanted.isEmpty && unspaced.isEmpty { return [] }
+            conditions += unspaced.prefix(16).map {
+                ("instr(CAST(question AS TEXT), ?)", $0.trimmingCharacters(in: .punctuationCharacters))
+            }
+            if !wanted.isEmpty {
+                conditions.append(("id IN (SELECT rowid FROM memory_words WHERE memory_words MATCH ?)", wanted.joined(separator: " ")))
+            }
         }
         return try entries(last: count, before: earlier, where: conditions)
     }

@@ -76,6 +76,9 @@ package final class AgentProgram: HarnessProgram {
         return state.withLock { state in
             guard let address = state.baseURL else { return nil }
             var variables = ["OPENAI_BASE_URL": address, "OPENAI_API_BASE": address, "OPENAI_API_KEY": key]
+            // The OpenAI Agents SDK would post each episode to api.openai.com.
+            let tracing = "OPENAI_AGENTS_DISABLE_TRACING"
+            variables[tracing] = UserCommand.variables[tracing] ?? "1"
             // A proxy of the user's could not reach this machine's loopback interface.
             let exempt = [UserCommand.variables["no_proxy"] ?? UserCommand.variables["NO_PROXY"], "127.0.0.1"].compactMap(\.self)
             for name in ["NO_PROXY", "no_proxy"] { variables[name] = exempt.first == "*" ? "*" : exempt.joined(separator: ",") }

@@ -13,8 +13,13 @@ import WebServer
 /// environment.agentEndpoint = AgentServer()  // needed for Harness(agent:)
 /// ```
 public struct AgentServer: AgentEndpoint {
-    /// A server that does not listen yet.
-    public init() {}
+    private let unenforced: UnenforcedKeywords
+
+    /// A server that does not listen yet, and writes its warnings to standard error.
+    public init() { self.init { FileHandle.standardError.write(Data(($0 + "\n").utf8)) } }
+
+    /// The same with a receiver of the warnings.
+    package init(warn: @escaping @Sendable (String) -> Void) { unenforced = UnenforcedKeywords(tell: warn) }
 
     /// Serves on a free port of 127.0.0.1 until its task is cancelled.
     public func serve(
@@ -22,7 +27,7 @@ public struct AgentServer: AgentEndpoint {
     ) async throws {
         var limits = ServerLimits()
         (limits.connections, limits.bodyBytes, limits.answersTakeLong, limits.idleTime) = (4096, 32 << 20, true, .seconds(600))
-        let responder = AgentResponder(session: session, limits: limits)
+        let responder = AgentResponder(session: session, limits: limits, unenforced: unenforced)
         var server = HTTPServer { try await responder.respond(to: $0) }
         server.limits = limits
         let (failures, failed) = AsyncStream.makeStream(of: SocketFault.self)
@@ -38,12 +43,13 @@ public struct AgentServer: AgentEndpoint {
 struct AgentResponder: Sendable {
     let session: @Sendable (_ key: String) -> (any AgentSession)?
     let limits: ServerLimits
+    var unenforced = UnenforcedKeywords { _ in }
     private let counts = ServedCounts()
 
     private static let model = ServedModelName("policy", fingerprint: nil, created: 0)
 
     /// Parameters that a run overrides or handles itself, and that `serve` would refuse.
-    private static let dropped: Set = ["reasoning", "reasoning_effort", "store", previous]
+    private static let dropped: Set = ["reasoning", "reasoning_effort", previous]
     private static let previous = "previous_response_id"
 
     func respond(to request: Request) async throws -> Response {
@@ -72,7 +78,7 @@ struct AgentResponder: Sendable {
         _ body: [UInt8], for endpoint: CompletionRequest.Endpoint, head: HTTPRequest, in episode: any AgentSession
     ) async throws(APIError) -> Response {
         let (asked, conversation) = try Self.request(body, for: endpoint, in: episode)
-        let call = try ModelCall(conversation, asking: asked)
+        let call = try ModelCall(conversation, asking: asked, unenforced: unenforced)
         var replies: [Action] = []
         for _ in 0..<asked.samples {
             guard let reply = await episode.reply(to: call) else { throw .invalid("the episode is over", status: .gone) }
@@ -106,10 +112,12 @@ struct AgentResponder: Sendable {
     ) throws(APIError) -> (CompletionRequest, AskedConversation) {
         var fields = try RequestFields(body), body = body
         let earlier = endpoint == .responses ? try fields.string(previous) : nil
-        if dropped.contains(where: { fields.peek($0) != nil }) || earlier != nil {
-            // The members keep their text, since the order within a tool's schema reaches the model.
-            let kept = (JSONNode.parts(of: String(decoding: body, as: UTF8.self)) ?? []).filter { !dropped.contains($0.name ?? "") }
-            body = Array(("{" + kept.map { JSONNode.string($0.name ?? "").text + ":" + $0.text }.joined(separator: ",") + "}").utf8)
+        // The members keep their text, since the order within a tool's schema reaches the model.
+        if dropped.contains(where: { fields.peek($0) != nil }) || earlier != nil,
+            var kept = JSONObjectText(String(decoding: body, as: UTF8.self))
+        {
+            for name in dropped { kept[name] = nil }
+            body = Array(kept.text.utf8)
         }
         let asked = try CompletionRequest(body: body, for: endpoint)
         guard case .conversation(var conversation)? = asked.prompts.first else { preconditionFailure("a chat has a conversation") }
@@ -136,7 +144,7 @@ extension ModelCall {
     /// The call that a request makes.
     ///
     /// - Throws: If the request asks for tokens or logprobs, or for a format that cannot be enforced.
-    fileprivate init(_ conversation: AskedConversation, asking asked: CompletionRequest) throws(APIError) {
+    fileprivate init(_ conversation: AskedConversation, asking asked: CompletionRequest, unenforced: UnenforcedKeywords) throws(APIError) {
         if asked.alternatives != nil || asked.returnsTokenIDs {
             throw .unsupported(
                 asked.returnsTokenIDs ? "return_token_ids" : "logprobs", "is not available to an agent in a run; leave it out")
@@ -146,7 +154,9 @@ extension ModelCall {
         guard asked.format != .text || asked.tools.map({ $0.choice != .nothing || $0.tools.contains(where: \.isStrict) }) == true else {
             return
         }
-        let tagged = try OutputConstraint(asked, form: .tagged, canConstrain: true).constraint
+        let output = try OutputConstraint(asked, form: .tagged, canConstrain: true)
+        unenforced.add(output.unenforced)
+        let tagged = output.constraint
         constraint = { $0 == .tagged ? tagged : try OutputConstraint(asked, form: $0, canConstrain: true).constraint }
     }
 }

@@ -15,8 +15,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
     let journal: (any UseJournal)?
     /// The page that shows the journal, if there is one.
     let page: WatchPage
-    private let options: ServerOptions
-    private let counts = ServedCounts()
+    let options: ServerOptions
+    let counts = ServedCounts()
     /// Returns a fresh random number, for ids and for requests without a seed.
     var entropy: @Sendable () -> UInt64 = { UInt64.random(in: .min ... .max) }
 
@@ -71,7 +71,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             case .known(let node): return answer(head, .ok, node, endsConnection: head.endsConnection || request.hasBody)
             case .metrics:
                 let type: HTTPFields = [.contentType: "text/plain; version=0.0.4; charset=utf-8"]
-                return Response(to: head, .ok, counts.text, type, endsConnection: head.endsConnection || request.hasBody)
+                let text = counts.text + (options.cascade?.metrics ?? "")
+                return Response(to: head, .ok, text, type, endsConnection: head.endsConnection || request.hasBody)
             case .answers(let endpoint): return try await generate(try await request.json(within: limits), for: endpoint, head: head)
             case .embeddings:
                 return answer(head, .ok, try await embed(try await request.json(within: limits)), endsConnection: head.endsConnection)
@@ -103,28 +104,38 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
     }
 
     /// Whether a name is that of the model or of one of its adapters.
-    private func serves(_ name: String) -> Bool { model.isMeant(by: name) || options.adapters?.names.contains(name) == true }
+    func serves(_ name: String) -> Bool { model.isMeant(by: name) || options.adapters?.names.contains(name) == true }
 
     private func generate(
         _ body: [UInt8], for endpoint: CompletionRequest.Endpoint, head: HTTPRequest
     ) async throws(APIError) -> Response {
-        var asked = try CompletionRequest(
-            body: body, for: endpoint, solver: options.solver, isRelayed: source.engine == nil, adapters: options.adapters?.names ?? [])
+        var asked: CompletionRequest
+        do {
+            asked = try CompletionRequest(
+                body: body, for: endpoint, solver: options.solver, isRelayed: source.engine == nil, passesOn: source.isRelay,
+                adapters: options.adapters?.names ?? [])
+        } catch {
+            guard let response = try await forward(unread: body, for: endpoint, head: head) else { throw error }
+            return response
+        }
+        if let filling = asked.conversation.flatMap({ options.removingTemplate?($0) }) { asked.prompts = [.conversation(filling)] }
         if options.isGreedyByDefault && !asked.statesTemperature && asked.samples == 1 { asked.temperature = 0 }
         guard serves(asked.model) else { throw .noModel(asked.model) }
         guard let choice = options.adapters?.choice(of: asked) else {
-            return try await generate(asked, from: source, as: model.name, retracts: options.retracts, head: head)
+            return try await generate(asked, body: body, from: source, as: model.name, retracts: options.retracts, head: head)
         }
         func answered(by engine: some GenerationEngine) async throws(APIError) -> Response {
             try await generate(
-                asked, from: .engine(engine), as: choice.name ?? model.name, retracts: options.retracts || choice.retracts, head: head)
+                asked, body: body, from: .engine(engine), as: choice.name ?? model.name, retracts: options.retracts || choice.retracts,
+                head: head)
         }
         return try await answered(by: choice.engine)
     }
 
     /// Answers a request under a model's name; `retracts` says whether the source was taught the marks of `Retraction`.
     private func generate(
-        _ asked: CompletionRequest, from source: AnswerSource<some GenerationEngine>, as name: String, retracts: Bool, head: HTTPRequest
+        _ asked: CompletionRequest, body: [UInt8], from source: AnswerSource<some GenerationEngine>, as name: String, retracts: Bool,
+        head: HTTPRequest
     ) async throws(APIError) -> Response {
         let (work, endpoint) = (journal?.answering(), asked.endpoint)
         // The questions that the owner tries on the page are not those of users.
@@ -133,9 +144,11 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let notes = asked.conversation.flatMap { options.notes?.edition(for: Inquiry($0).asker.application) }
         var plan = try source.plan(asked, notebook: notes?.notebook, root: root)
         try source.checkProbabilities(for: asked, labels: options.labels)
+        options.unenforced.add(plan.unenforcedKeywords)
         let journaled: JournaledRequest? =
             if let journal { try await JournaledRequest(asked, journal: journal, engine: source.engine, notes: notes) } else { nil }
         let started: StartedAnswer
+        var author: Cascade.Author?
         if let known = journaled?.remembered {
             // The memory has its calls in one form, whatever the model's is.
             plan.callParser = asked.tools.map { ToolCallParser($0, form: .tagged) }
@@ -146,7 +159,18 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         } else {
             if let journaled, journaled.asked != asked { plan = try source.plan(journaled.asked, notebook: notes?.notebook, root: root) }
             plan = plan.resolvingMarks(retracts: retracts, engine: source.engine).following(options, engine: source.engine)
-            started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
+            let candidate = await options.cascade?.candidate(for: asked, draw: entropy())
+            if let candidate, candidate.isGiven {
+                started = StartedAnswer(candidate)
+                author = .local
+            } else if let response = try await forward(body, as: plan, notes: notes, journaled: journaled, audit: candidate, head: head) {
+                return response
+            } else {
+                started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
+                author = options.cascade.map { _ in .fallback }
+                await options.cascade?.note(reply: started.wholeReply, to: candidate)
+                if candidate != nil, let usage = started.usage { options.cascade?.note(usage) }
+            }
         }
         let ticket = started.ticket
         let prefix = endpoint == .chat ? "chatcmpl-" : endpoint == .completions ? "cmpl-" : ""
@@ -155,17 +179,17 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             return engine?.spelling(of: token) ?? TokenSpelling(bytes: [], isMark: false)
         }
         let metadata = ResponseMetadata(
-            plan: plan, id: prefix + hexadecimal(entropy()) + hexadecimal(entropy()), created: Int(clock.secondsSince1970()),
+            plan: plan, id: prefix + newID(), created: Int(clock.secondsSince1970()),
             model: name, fingerprint: notes?.fingerprint ?? ticket.weights ?? model.fingerprint,
             logprobs: logprobs,
             cachedTokens: ticket.cachedTokens, solved: started.solved, memory: journaled?.remembered?.json,
-            rewrite: journaled?.rewrite?.json, upstreamUsage: started.usage, choiceMembers: started.choiceMembers)
+            rewrite: journaled?.rewrite?.json, upstreamUsage: started.usage, choiceMembers: started.choiceMembers, author: author)
         let form: any EndpointFormat = endpoint == .responses ? ResponsesFormat(metadata) : ChoicesFormat(metadata)
         var writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts)
         writer.upstreamUsage = started.usage
-        writer.began = { [clock] in journaled?.begin(as: metadata, at: clock.secondsSince1970()) }
+        writer.began = { [clock] in journaled?.begin(as: metadata.origin, at: clock.secondsSince1970()) }
         writer.ended = { [clock, work] sequences in
-            withExtendedLifetime(work) { journaled?.record(sequences, as: metadata, at: clock.secondsSince1970()) }
+            withExtendedLifetime(work) { journaled?.record(sequences, as: metadata.origin, at: clock.secondsSince1970()) }
         }
         if asked.isStreamed { return writer.streamed(endsConnection: head.endsConnection) }
         let whole: Result<JSONNode, APIError> = await withTaskCancellationHandler { [writer] in
@@ -180,8 +204,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         Response(to: head, status, node.text, [.contentType: "application/json"], endsConnection: endsConnection)
     }
 
-    private func hexadecimal(_ number: UInt64) -> String {
-        let digits = String(number, radix: 16)
-        return String(repeating: "0", count: 16 - digits.count) + digits
+    /// The random part of an answer's id.
+    func newID() -> String {
+        [entropy(), entropy()].map { String($0, radix: 16) }.map { String(repeating: "0", count: 16 - $0.count) + $0 }.joined()
     }
 }

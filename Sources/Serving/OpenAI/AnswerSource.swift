@@ -12,6 +12,8 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
     /// The engine; nil for a relay or a predictor.
     var engine: Engine? { if case .engine(let engine) = self { engine } else { nil } }
 
+    var isRelay: Bool { if case .relay = self { true } else { false } }
+
     /// Checks a request against the model; a local model's prompt gets its notes here.
     func plan(_ asked: CompletionRequest, notebook: Notebook?, root: UInt64) throws(APIError) -> CompletionPlan {
         if case .predictor(let predictor) = self {
@@ -54,7 +56,7 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
                 let message = "the predictor failed: \("\(error)".shown)"
                 throw APIError(status: .internalServerError, message: message, type: "server_error", code: nil, retryAfter: nil)
             }
-            guard let solver = plan.asked.solver else { throw .invalid("the request cannot be relayed: \("\(error)".shown)") }
+            guard let solver = plan.asked.solver else { throw APIError(relaying: error) }
             let way = plan.asked.effort == nil ? "solver" : "reasoning effort"
             throw .invalid("solving with \(way) \(solver.name) failed: \("\(error)".shown)", parameter: "reasoning_effort")
         }
@@ -127,6 +129,8 @@ struct StartedAnswer: Sendable {
     var solved: SolvedAnswer?
     /// The counts of an upstream API; nil if the server counts the tokens itself.
     var usage: TokenUsage?
+    /// The first choice of an upstream API; nil if it was cut off, and for other sources.
+    var wholeReply: String?
     /// The texts that a predictor's tokens stand for; nil for a language model.
     var vocabulary: [String]?
     /// Further JSON members of each choice, by its index.

@@ -148,6 +148,7 @@ struct ChoicesFormat: EndpointFormat {
         ]
         members["memory"] = head.memory
         members["rewrite"] = head.rewrite
+        members[Cascade.member] = head.author.map { .string($0.rawValue) }
         // A conversation is one prompt, whose ids vLLM returns at the top level; the choices of both endpoints have them too.
         if isChat, isFirst, plan.asked.returnsTokenIDs { members["prompt_token_ids"] = prompt(of: 0) }
         return members

@@ -18,6 +18,8 @@ struct CompletionPlan: Sendable {
     var expectedShape: ResponseShape?
     /// The labels whose probabilities each choice gets from an engine.
     var scoredLabels: [String] = []
+    /// The keywords of the request's strict schemas that are not enforced.
+    private(set) var unenforcedKeywords: Set<String> = []
 
     /// - Parameter root: A fresh random number, which seeds the sampling if the request has no seed.
     /// - Throws: If a prompt is invalid, or leaves no room in the context for a completion.
@@ -51,6 +53,7 @@ struct CompletionPlan: Sendable {
         (self.asked, self.request, promptTexts) = (asked, request, texts)
         callParser = asked.tools.flatMap { tools in form.map { ToolCallParser(tools, form: $0) } }
         callKey = SeedTree(root: root)("calls")
+        unenforcedKeywords = shape.unenforced
     }
 
     /// The plan of a request that a run has answered; only the number of its prompt's tokens is known.

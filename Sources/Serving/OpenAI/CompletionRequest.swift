@@ -40,11 +40,11 @@ import Texts
 /// - Field `return_token_ids`: For completions and chat: adds `token_ids` to each choice, and `prompt_token_ids` to each choice or, for
 ///   chat, beside the choices, as vLLM does.
 /// - Field `reasoning_effort`, `reasoning`: For chat and responses: `none`, `low`, `medium` or `high`, in `reasoning` as `{"effort": …}`.
-///   `minimal` is `low`, and `xhigh` is `high`.
+///   `minimal` is `low`, and `xhigh` is `high`. Beside tools or a response format it has no effect on a local model.
 /// - Field `return_trace`: For chat and responses: true adds the steps of an effort or a solver.
 /// - Field `user`, `safety_identifier`: The user's id, for the prefix cache and the memory.
-/// - Field `store`: For responses: has no effect, since the server keeps no responses for clients to fetch.
-/// - Field `metadata`, `prompt_cache_key`, `prompt_cache_retention`: Accepted with any value, without effect.
+/// - Field `store`, `service_tier`, `verbosity`, `metadata`, `prompt_cache_key`, `prompt_cache_retention`: Accepted with any value, and
+///   without effect on a local model.
 struct CompletionRequest: Sendable, Hashable {
     /// The endpoints of the OpenAI API that generate text.
     enum Endpoint: Sendable, Hashable {
@@ -112,6 +112,8 @@ struct CompletionRequest: Sendable, Hashable {
     var isRelayed = false
     /// The reasoning effort for the upstream API; nil to send none.
     var upstreamEffort: String?
+    /// The error about a parameter that only an upstream API can follow; nil if there is none.
+    var unreadParameter: APIError?
     /// The solver that answers: that of the effort, else the server's own; nil for a direct answer.
     var solver: ServedSolver?
     /// Whether the client has chosen a temperature.
@@ -126,6 +128,9 @@ struct CompletionRequest: Sendable, Hashable {
 
     /// The conversation; nil for a request that continues texts.
     var conversation: AskedConversation? { if case .conversation(let conversation)? = prompts.first { conversation } else { nil } }
+
+    /// Whether it has a parameter that is known to change the answer, and that only an upstream API can follow.
+    var needsUpstream: Bool { unreadParameter?.code == "unsupported_parameter" }
 
     /// OpenAI's default token limit for `completions`.
     static let defaultTokens = 16
@@ -149,12 +154,15 @@ struct CompletionRequest: Sendable, Hashable {
 extension CompletionRequest {
     /// Parses the body of a request.
     ///
-    /// - Parameter adapters: The names of the server's adapters.
+    /// - Parameters:
+    ///   - passesOn: Whether parameters that this server lacks are left to an upstream API.
+    ///   - adapters: The names of the server's adapters.
     /// - Throws: If it is malformed, out of range, or needs a feature that this server lacks. No parameter that would change the answer
     ///   is ignored.
-    init(body: [UInt8], for endpoint: Endpoint, solver: ServedSolver? = nil, isRelayed: Bool = false, adapters: [String] = [])
-        throws(APIError)
-    {
+    init(
+        body: [UInt8], for endpoint: Endpoint, solver: ServedSolver? = nil, isRelayed: Bool = false, passesOn: Bool = false,
+        adapters: [String] = []
+    ) throws(APIError) {
         var fields = try RequestFields(body)
         guard let model = try fields.string("model") else {
             throw .invalid("'model' is missing: name the model, see /v1/models", parameter: "model", code: "missing_required_parameter")
@@ -173,7 +181,10 @@ extension CompletionRequest {
         try readStreamOptions(&fields)
         user = fields.user()
         returnsTokenIDs = endpoint == .responses ? false : try fields.flag("return_token_ids") ?? false
-        try Self.refuseOthers(&fields, endpoint)
+        do { try Self.refuseOthers(&fields, endpoint) } catch {
+            guard passesOn else { throw error }
+            unreadParameter = error
+        }
     }
 
     private mutating func readSampling(_ fields: inout RequestFields) throws(APIError) {
@@ -326,8 +337,8 @@ extension CompletionRequest {
 
 // Parameters that are accepted without effect.
 extension CompletionRequest {
-    /// Parameters that never affect an answer.
-    private static let ignored = ["metadata", "prompt_cache_key", "prompt_cache_retention"]
+    /// Parameters that do not affect the answer of a local model; frameworks send some of them by themselves.
+    private static let ignored = ["store", "service_tier", "verbosity", "metadata", "prompt_cache_key", "prompt_cache_retention"]
 
     /// Parameters of other servers that this one does not support, each with the values at which it has no effect.
     private static let neutral: [(name: String, values: [JSONNode])] = [
@@ -342,16 +353,14 @@ extension CompletionRequest {
     ]
     private static let neutralInChat: [(name: String, values: [JSONNode])] = [
         ("functions", [.array([])]), ("function_call", [.string("none")]), ("modalities", [.array([.string("text")])]),
-        ("store", [.bool(false)]), ("audio", []), ("prediction", []), ("verbosity", [.string("medium")]),
-        ("web_search_options", []), ("moderation", []), ("prompt_cache_options", []),
-        ("service_tier", [.string("auto"), .string("default")]), ("add_generation_prompt", [.bool(true)]),
+        ("audio", []), ("prediction", []), ("web_search_options", []), ("moderation", []), ("prompt_cache_options", []),
+        ("add_generation_prompt", [.bool(true)]),
         ("continue_final_message", [.bool(false)]), ("add_special_tokens", [.bool(false)]), ("chat_template", []), ("echo", [.bool(false)]),
     ]
     private static let neutralInResponses: [(name: String, values: [JSONNode])] = [
         ("background", [.bool(false)]), ("include", [.array([]), .array([.string("reasoning.encrypted_content")])]),
         ("truncation", [.string("disabled")]), ("top_logprobs", [.number("0")]), ("max_tool_calls", []), ("prompt", []),
         ("moderation", []), ("prompt_cache_options", []), ("context_management", [.array([])]),
-        ("service_tier", [.string("auto"), .string("default")]),
     ]
 
     /// Rejects unsupported and unknown parameters.

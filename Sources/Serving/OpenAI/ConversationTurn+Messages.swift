@@ -4,7 +4,9 @@ import Texts
 // The parameter `messages`.
 extension ConversationTurn {
     /// Fields of a message that never reach a model; OpenAI's Python client adds `parsed`.
-    private static let ignored = ["type", "annotations", "parsed"]
+    private static let ignored = ["type", "annotations", "parsed", "cache_control", "provider_specific_fields"]
+    /// Fields in which clients send an answer's reasoning back; templates omit the reasoning of earlier turns.
+    private static let thoughts = ["reasoning", "reasoning_content", "reasoning_details", "thinking_blocks", "extra_content"]
     /// Fields of a content part that never reach a model.
     private static let ignoredInParts = ["annotations", "cache_control", "logprobs", "parsed", "prompt_cache_breakpoint"]
 
@@ -45,8 +47,7 @@ extension ConversationTurn {
         name = try Self.string(&members, "name", at: place)
         if speaker == .tool { callID = try Self.string(&members, "tool_call_id", at: place) }
         for name in Self.ignored { members[name] = nil }
-        // Some clients send an answer's reasoning back; templates omit the reasoning of earlier turns.
-        if speaker == .assistant { for name in ["reasoning", "reasoning_content"] { members[name] = nil } }
+        if speaker == .assistant { for name in Self.thoughts { members[name] = nil } }
         guard let unknown = members.keys.min() else { return }
         let path = "\(place).\(unknown.shown)"
         let remedy = unknown == "function_call" ? "; send 'tool_calls'" : ""

@@ -1,4 +1,5 @@
 import Autodidact
+import Synchronization
 import Texts
 
 /// The constraint on generated text that follows from the response format and the tools of a request.
@@ -7,6 +8,8 @@ struct OutputConstraint: Sendable {
     private(set) var constraint: TextConstraint?
     /// Special tokens that must appear in the decoded text, because they delimit tool calls.
     private(set) var spelledMarks: Set<String> = []
+    /// The keywords of strict schemas that the constraint lacks.
+    private(set) var unenforced: Set<String> = []
 
     /// - Parameters:
     ///   - form: The model's format of tool calls; nil if it has none.
@@ -20,7 +23,7 @@ struct OutputConstraint: Sendable {
         case .object: wholes.append(json.object)
         case .schema(let schema, let isStrict):
             do {
-                wholes.append(try json.values(of: schema, isStrict: isStrict))
+                wholes.append(try json.values(of: schema, isStrict: isStrict, unenforced: &unenforced))
             } catch {
                 throw .unsupported(asked.endpoint == .chat ? "response_format" : "text.format", "cannot be enforced: \(error)")
             }
@@ -35,7 +38,7 @@ struct OutputConstraint: Sendable {
             let isForced = tools.choice != .nothing
             // Optional calls of tools that are not strict are constrained only if the engine supports it.
             if canConstrain || isForced || tools.tools.contains(where: \.isStrict) {
-                let body = try json.calls(of: tools, in: form)
+                let body = try json.calls(of: tools, in: form, unenforced: &unenforced)
                 if isForced || !wholes.isEmpty {
                     let opened = json.sequence([json.text(form.opening ?? ""), body])
                     let more = json.grammar.add(.repetition(json.sequence([json.text("\n"), opened]), 0 ... .max))
@@ -63,13 +66,28 @@ struct OutputConstraint: Sendable {
     }
 }
 
+/// Warns once of each keyword of a strict schema that is not enforced.
+package final class UnenforcedKeywords: Sendable {
+    private let known = Mutex<Set<String>>([])
+    private let tell: @Sendable (String) -> Void
+
+    package init(tell: @escaping @Sendable (String) -> Void) { self.tell = tell }
+
+    func add(_ keywords: Set<String>) {
+        for keyword in keywords.sorted() where known.withLock({ $0.insert(keyword).inserted }) {
+            tell("warning: a strict schema has a \(keyword), which is not enforced; the client must validate that value")
+        }
+    }
+}
+
 extension RequestedTools.Choice {
     fileprivate var isOne: Bool { if case .one = self { true } else { false } }
 }
 
 extension JSONGrammar {
     /// The grammar of the text after the opening marker: tool calls as chat templates render them.
-    fileprivate mutating func calls(of asked: RequestedTools, in form: ToolCallForm) throws(APIError) -> Part {
+    fileprivate mutating func calls(of asked: RequestedTools, in form: ToolCallForm, unenforced: inout Set<String>) throws(APIError) -> Part
+    {
         var calls: [Part] = []
         for (index, tool) in asked.tools.enumerated() {
             if case .one(let name) = asked.choice, name != tool.name { continue }
@@ -78,7 +96,7 @@ extension JSONGrammar {
             // An empty schema allows any value, but arguments are always an object.
             if let parameters = tool.parameters, JSONNode.parts(of: parameters)?.isEmpty == false {
                 do {
-                    arguments = try values(of: parameters, isStrict: tool.isStrict)
+                    arguments = try values(of: parameters, isStrict: tool.isStrict, unenforced: &unenforced)
                 } catch {
                     // Without 'strict', the schema is only a hint.
                     if tool.isStrict { throw .unsupported("tools[\(index)]", "cannot be strict: \(error)") }

@@ -69,15 +69,11 @@ struct ResponseWriter: Sendable {
 
     /// The response whose body is that stream.
     func streamed(endsConnection: Bool) -> Response {
-        var headers = HTTPFields.eventStream
-        if endsConnection { headers[.connection] = "close" }
-        return Response(
-            status: .ok, headers: headers,
-            body: ResponseBody { write in
-                // Also stops generation if the client has disconnected.
-                defer { ticket.cancel() }
-                try await stream { try await write(Array($0.utf8)) }
-            })
+        .eventStream(endsConnection: endsConnection) { write in
+            // Also stops generation if the client has disconnected.
+            defer { ticket.cancel() }
+            try await stream { try await write(Array($0.utf8)) }
+        }
     }
 
     /// Counts the tokens, also those of a response that was cancelled.
@@ -85,6 +81,15 @@ struct ResponseWriter: Sendable {
         let generated = sequences.reduce(0) { $0 + $1.tokens.count }
         let usage = upstreamUsage ?? (promptTokens, ticket.cachedTokens(), generated, 0)
         counts.add(promptTokens: usage.prompt, cachedTokens: usage.cached, completionTokens: usage.completion)
+    }
+}
+
+extension Response {
+    /// A response of server-sent events.
+    static func eventStream(endsConnection: Bool, write: @escaping @Sendable (ResponseBody.Writer) async throws -> Void) -> Response {
+        var headers = HTTPFields.eventStream
+        if endsConnection { headers[.connection] = "close" }
+        return Response(status: .ok, headers: headers, body: ResponseBody(write: write))
     }
 }
 
@@ -132,6 +137,8 @@ struct ResponseMetadata: Sendable {
     var upstreamUsage: TokenUsage?
     /// Further JSON members of each choice, by its index.
     var choiceMembers: [Int: [String: JSONNode]] = [:]
+    /// The model that answers; nil unless the server has a fallback.
+    var author: Cascade.Author?
 
     /// The tokens of the finished response.
     func usage(of sequences: [SequenceOutput]) -> TokenUsage {

@@ -145,6 +145,7 @@ struct ResponsesFormat: EndpointFormat {
         members.merge(asked.repeated) { $1 }
         members["memory"] = head.memory
         members["rewrite"] = head.rewrite
+        members[Cascade.member] = head.author.map { .string($0.rawValue) }
         if let sequence {
             let (input, cached, output, reasoning) = head.usage(of: [sequence])
             members["usage"] = .object([
@@ -166,8 +167,6 @@ extension CompletionRequest {
         for name in ["previous_response_id", "conversation"] where fields.node(name) != nil {
             throw .unsupported(name, "refers to stored responses, and this server stores none; send all messages as 'input'")
         }
-        // The flag has no effect: nothing is stored, and the answer is the same either way.
-        _ = try fields.flag("store")
         let instructions = try fields.string("instructions")
         guard let input = fields.node("input") else {
             throw .invalid("'input' is missing", parameter: "input", code: "missing_required_parameter")
@@ -181,8 +180,8 @@ extension CompletionRequest {
             if let node = members.removeValue(forKey: "format"), node != .null {
                 format = try Format(node, at: "text.format", schema: fields.written("text", "format", "schema"))
             }
-            guard members.allSatisfy({ $0.value == .null || $0 == ("verbosity", .string("medium")) }) else {
-                throw .unsupported("text", "may have a 'format' and nothing else")
+            guard members.allSatisfy({ $0.value == .null || $0.key == "verbosity" }) else {
+                throw .unsupported("text", "may have a 'format' and a 'verbosity', and nothing else")
             }
             repeated["text"] = node
         }

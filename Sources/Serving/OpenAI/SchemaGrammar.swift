@@ -7,6 +7,8 @@ private struct SchemaGrammar {
 
     var json: JSONGrammar
     let isStrict: Bool
+    /// The keywords of a strict schema that OpenAI enforces and this grammar does not.
+    private(set) var unenforced: Set<String> = []
     /// The source text of each schema that `$ref` can refer to.
     private var definitions: [String: String] = [:]
     private var references: [String: Part] = [:]
@@ -16,6 +18,8 @@ private struct SchemaGrammar {
         "$schema", "$id", "$comment", "$defs", "definitions", "title", "description", "default", "examples", "deprecated", "readOnly",
         "writeOnly", "format", "discriminator",
     ]
+    /// Frameworks put these into the schemas that they mark as strict by themselves.
+    private static let tolerated: Set = ["pattern", "multipleOf"]
     /// Enforced keywords that do not constrain values of other types.
     private static let typed: Set = [
         "type", "properties", "required", "additionalProperties", "items", "minItems", "maxItems", "minLength", "maxLength", "minimum",
@@ -70,7 +74,8 @@ private struct SchemaGrammar {
         guard let members = members(of: schema) else { throw UnsupportedSchema(place: place, problem: "must be an object or true") }
         let said = Dictionary(members, uniquingKeysWith: { $1 }).filter { !Self.notes.contains($0.key) }
         let (part, kept) = try part(said, at: place)
-        if isStrict, let other = said.keys.filter({ !kept.contains($0) }).min() {
+        if isStrict { unenforced.formUnion(Self.tolerated.intersection(said.keys)) }
+        if isStrict, let other = said.keys.filter({ !kept.contains($0) && !Self.tolerated.contains($0) }).min() {
             throw UnsupportedSchema(
                 place: "\(place)/\(other)", problem: "is not supported by this server; remove it, and validate the answer yourself")
         }
@@ -181,7 +186,11 @@ private struct SchemaGrammar {
             if isLow ? number < -largest : number > largest { continue }
             guard number == number.rounded(), abs(number) <= largest else {
                 if !isStrict { continue }
-                throw UnsupportedSchema(place: "\(place)/\(keyword)", problem: "must be an integer of at most \(JSONGrammar.digits) digits")
+                guard abs(number) <= largest else {
+                    throw UnsupportedSchema(place: "\(place)/\(keyword)", problem: "must have at most \(JSONGrammar.digits) digits")
+                }
+                unenforced.insert(keyword + " that is no integer")
+                continue
             }
             isBounded = true
             let bound = JSONGrammar.Bound(number: Int(number), isOpen: isOpen)
@@ -213,9 +222,16 @@ extension JSONGrammar {
     ///
     /// - Parameter isStrict: Whether other keywords are an error; otherwise they are ignored.
     mutating func values(of schema: String, isStrict: Bool) throws(UnsupportedSchema) -> Part {
+        var unenforced: Set<String> = []
+        return try values(of: schema, isStrict: isStrict, unenforced: &unenforced)
+    }
+
+    /// The same; a strict schema may have `pattern`, `multipleOf` and bounds that are no integers, which are added to `unenforced`.
+    mutating func values(of schema: String, isStrict: Bool, unenforced: inout Set<String>) throws(UnsupportedSchema) -> Part {
         var reader = SchemaGrammar(json: self, isStrict: isStrict)
         let part = try reader.whole(schema)
         self = reader.json
+        unenforced.formUnion(reader.unenforced)
         return part
     }
 }

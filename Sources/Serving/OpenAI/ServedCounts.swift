@@ -28,20 +28,23 @@ final class ServedCounts: Sendable {
         }
     }
 
+    /// One metric in the Prometheus text format.
+    static func metric(_ name: String, _ help: String, _ lines: [(labels: String, value: Int)], type: String = "counter") -> String {
+        "# HELP \(name) \(help)\n# TYPE \(name) \(type)\n" + lines.map { "\(name)\($0.labels) \($0.value)\n" }.joined()
+    }
+
     /// The counters in the Prometheus text format, version 0.0.4.
     var text: String {
         let state = state.withLock { $0 }
-        func metric(_ name: String, _ help: String, _ lines: [(labels: String, value: Int)]) -> String {
-            "# HELP \(name) \(help)\n# TYPE \(name) counter\n" + lines.map { "\(name)\($0.labels) \($0.value)\n" }.joined()
-        }
         let requests = state.requests.map { request, count in
             (labels: "{path=\"\(request.path)\",status=\"\(request.status)\"}", value: count)
         }
-        return metric(
+        return Self.metric(
             "autodidact_served_requests_total", "Requests that were answered, by path and status.",
             requests.sorted { $0.labels < $1.labels })
-            + metric("autodidact_served_prompt_tokens_total", "Prompt tokens of all requests.", [("", state.promptTokens)])
-            + metric("autodidact_served_cached_tokens_total", "Prompt tokens that came from the prefix cache.", [("", state.cachedTokens)])
-            + metric("autodidact_served_completion_tokens_total", "Generated tokens of all requests.", [("", state.completionTokens)])
+            + Self.metric("autodidact_served_prompt_tokens_total", "Prompt tokens of all requests.", [("", state.promptTokens)])
+            + Self.metric(
+                "autodidact_served_cached_tokens_total", "Prompt tokens that came from the prefix cache.", [("", state.cachedTokens)])
+            + Self.metric("autodidact_served_completion_tokens_total", "Generated tokens of all requests.", [("", state.completionTokens)])
     }
 }

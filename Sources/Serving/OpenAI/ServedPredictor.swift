@@ -9,6 +9,8 @@ package struct ServedPrediction: Sendable {
     /// The probability of each of the predictor's labels; empty if it has none.
     let probabilities: [Double]
     let isInputTruncated: Bool
+    /// Whether it passes a certified threshold.
+    package var isSure = false
 
     package init(response: String, confidence: Double?, probabilities: [Double], isInputTruncated: Bool) {
         self.response = response
@@ -89,7 +91,10 @@ package actor ServedPredictor {
         guard AnswerShape.follows(response, schema) else { throw .needsLanguageModel("response_format") }
     }
 
-    private func predictions(for conversations: [AskedConversation]) async throws -> [ServedPrediction] {
+    /// Answers conversations in the next batch.
+    ///
+    /// - Throws: `GenerationRefusal.busy`, or an error of the model.
+    func predictions(for conversations: [AskedConversation]) async throws -> [ServedPrediction] {
         guard queue.reduce(conversations.count, { $0 + $1.conversations.count }) <= waiting else { throw GenerationRefusal.busy }
         if !isComputing {
             isComputing = true

@@ -48,20 +48,25 @@ struct JournaledRequest: Sendable {
     }
 
     /// Lets the answer take feedback while it is streamed.
-    func begin(as metadata: ResponseMetadata, at time: Double) {
+    func begin(as origin: AnswerOrigin, at time: Double) {
         let unfinished = Array(repeating: (text: "", isCut: true), count: asked.samples)
-        (journal as? any ConversationJournal)?.begin(noted(answer(unfinished, as: metadata, at: time)))
+        (journal as? any ConversationJournal)?.begin(noted(answer(unfinished, as: origin, at: time)))
     }
 
     /// Records the answer, also one that the client has stopped.
-    func record(_ sequences: [SequenceOutput], as metadata: ResponseMetadata, at time: Double) {
+    func record(_ sequences: [SequenceOutput], as origin: AnswerOrigin, at time: Double) {
         guard journal is any ConversationJournal || sequences.allSatisfy({ $0.reason != nil }) else { return }
         let responses = sequences.map { sequence -> (text: String, isCut: Bool) in
             // Feedback on a computed value must teach the expression, and not the value.
             let text = ToolCall.text(sequence.expression ?? sequence.text, calling: sequence.parts.calls)
             return (text, sequence.reason == nil || sequence.reason == .length)
         }
-        journal.record(noted(answer(responses, as: metadata, at: time)))
+        record(responses, as: origin, at: time)
+    }
+
+    /// The same with the text of each choice.
+    func record(_ responses: [(text: String, isCut: Bool)], as origin: AnswerOrigin, at time: Double) {
+        journal.record(noted(answer(responses, as: origin, at: time)))
     }
 
     /// Returns an answer after the journal has noted its rewrite, if it has one.
@@ -70,12 +75,12 @@ struct JournaledRequest: Sendable {
         return answer
     }
 
-    private func answer(_ generated: [(text: String, isCut: Bool)], as metadata: ResponseMetadata, at time: Double) -> RecordedAnswer {
+    private func answer(_ generated: [(text: String, isCut: Bool)], as origin: AnswerOrigin, at time: Double) -> RecordedAnswer {
         // Feedback on a part of an entry's answer is about the whole.
         let responses = remembered.map { [($0.match.entry.answer, $0.isCut)] } ?? generated
         var answer = RecordedAnswer(
-            id: (asked.endpoint == .responses ? "resp_" : "") + metadata.id, time: time, user: inquiry.user, question: inquiry.joined,
-            responses: responses.map(\.text), weights: metadata.fingerprint ?? "", confidence: metadata.solved?.rawConfidence,
+            id: origin.id, time: time, user: inquiry.user, question: inquiry.joined,
+            responses: responses.map(\.text), weights: origin.fingerprint ?? "", confidence: origin.confidence,
             effort: asked.effort, recalled: recalled)
         var details = RecordedAnswer.Details(inquiry)
         (details.cut, details.isFromMemory) = (responses.indices.filter { responses[$0].isCut }, remembered != nil)
@@ -101,9 +106,25 @@ struct JournaledRequest: Sendable {
     }
 }
 
+/// The facts about an answer that the journal keeps beside its text.
+struct AnswerOrigin: Sendable {
+    /// The id that the client gets.
+    let id: String
+    let fingerprint: String?
+    /// A solver's raw confidence.
+    var confidence: Double?
+}
+
+extension ResponseMetadata {
+    var origin: AnswerOrigin {
+        AnswerOrigin(
+            id: (plan.asked.endpoint == .responses ? "resp_" : "") + id, fingerprint: fingerprint, confidence: solved?.rawConfidence)
+    }
+}
+
 extension CompletionRequest.Format {
     /// The format as `Inquiry.format` has it.
-    fileprivate var schema: String? {
+    var schema: String? {
         switch self {
         case .text: nil
         case .object: Inquiry.anyObject

@@ -90,7 +90,7 @@ extension CompletionRequest {
         guard let node, node != .null else { return nil }
         guard case .object(var members) = node else { throw .wrongType("reasoning", is: node, expected: "an object") }
         let effort = members.removeValue(forKey: "effort") ?? .null
-        for name in ["summary", "generate_summary"] where [.null, .string("auto")].contains(members[name] ?? .null) { members[name] = nil }
+        for name in ["summary", "generate_summary"] { members[name] = nil }
         if let other = members.keys.min() { throw .unsupported("reasoning.\(other.shown)", "is not supported; send only 'effort'") }
         switch effort {
         case .null: return nil
@@ -115,7 +115,11 @@ extension CompletionRequest {
                 guard let effort = Effort(rawValue: ["minimal": "low", "xhigh": "high"][word] ?? word) else {
                     throw .unsupported(name, "is '\(word.shown)'; it must be none, minimal, low, medium, high or xhigh")
                 }
-                (self.effort, solver) = (effort, ServedSolver(effort))
+                // Frameworks state an effort beside tools and formats by themselves, and a vote takes neither.
+                if tools == nil && format == .text {
+                    self.effort = effort
+                    solver = ServedSolver(effort)
+                }
             }
         }
         guard let solver else {

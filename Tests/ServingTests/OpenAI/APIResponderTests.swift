@@ -132,8 +132,8 @@ struct APIResponderTests {
         let object = try #require(engine.last?.constraint?.grammar)
         #expect(object.writes(#"{"a": [1]}"#) && !object.writes(" {}") && !object.writes("[]") && !object.writes("Sure: {}"))
         let refused = try await post(
-            #"{"type": "json_schema", "json_schema": {"name": "x", "strict": true, "schema": {"type": "string", "pattern": "a"}}}"#)
-        #expect(refused.status == 400 && refused.text.contains("pattern"), "\(refused.text)")
+            #"{"type": "json_schema", "json_schema": {"name": "x", "strict": true, "schema": {"type": "string", "not": {}}}}"#)
+        #expect(refused.status == 400 && refused.text.contains("/not"), "\(refused.text)")
         #expect(try refused.json.at("error", "param") == .string("response_format"))
     }
 

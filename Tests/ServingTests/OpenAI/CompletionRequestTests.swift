@@ -121,8 +121,8 @@ struct CompletionRequestTests {
         #expect(try CompletionRequest(body: Self.completion(nothing), for: .completions) == expected)
         let chat = """
             "tools": [], "tool_choice": "auto", "response_format": {"type": "text"}, "chat_template_kwargs": {}, "stream_options": {},
-            "modalities": ["text"], "store": false,
-            "service_tier": "auto", "logprobs": false, "parallel_tool_calls": true, "reasoning_effort": "none", "user": {},
+            "modalities": ["text"], "store": true, "verbosity": "low",
+            "service_tier": "flex", "logprobs": false, "parallel_tool_calls": true, "reasoning_effort": "none", "user": {},
             "prompt_cache_key": "y"
             """
         #expect(try CompletionRequest(body: Self.chat(chat), for: .chat) == CompletionRequest(body: Self.chat(), for: .chat))
@@ -143,12 +143,10 @@ struct CompletionRequestTests {
         (#""response_format": {"type": "grammar"}"#, true, "response_format.type", "unsupported_value"),
         (#""response_format": {"type": "json_schema"}"#, true, "response_format", "missing_required_parameter"),
         (#""chat_template_kwargs": {"messages": []}"#, true, "chat_template_kwargs.messages", "unsupported_value"),
-        (#""store": true"#, true, "store", "unsupported_parameter"),
         (#""reasoning_effort": "highest""#, true, "reasoning_effort", "unsupported_value"),
         (#""reasoning_effort": "high", "n": 2"#, true, "n", "unsupported_value"),
         (#""reasoning_effort": "high", "temperature": 0"#, true, "temperature", "unsupported_value"),
         (#""return_trace": true"#, true, "return_trace", "invalid_value"),
-        (#""service_tier": "flex""#, true, "service_tier", "unsupported_parameter"),
         (#""prompt_logprobs": 1"#, false, "prompt_logprobs", "unsupported_parameter"),
         (#""best_of": 2"#, false, "best_of", "unsupported_value"), (#""temprature": 1"#, false, "temprature", "unknown_parameter"),
         (#""messages": []"#, false, "messages", "unknown_parameter"), (#""prompt": "x""#, true, "prompt", "unknown_parameter"),

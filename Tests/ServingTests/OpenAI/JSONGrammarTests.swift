@@ -90,14 +90,23 @@ struct JSONGrammarTests {
     @Test(
         "what cannot be kept is refused by its place where the schema is strict, else passed over",
         arguments: [
-            (#"{"type": "object", "properties": {"a": {"type": "string", "pattern": "a+"}}}"#, "/properties/a/pattern"),
-            (#"{"type": "array", "uniqueItems": true}"#, "/uniqueItems"), (#"{"type": "number", "minimum": 0.5}"#, "/minimum"),
+            (#"{"type": "object", "properties": {"a": {"type": "string", "not": {}}}}"#, "/properties/a/not"),
+            (#"{"type": "array", "uniqueItems": true}"#, "/uniqueItems"), (#"{"type": "number", "minimum": 1e20}"#, "/minimum"),
             (#"{"oneOf": [{"type": "string"}]}"#, "/oneOf"),
         ])
     func unkept(schema: String, place: String) throws {
         let error = #expect(throws: UnsupportedSchema.self) { try Self.grammar(schema) }
         #expect(error?.place == place)
         _ = try Self.grammar(schema, isStrict: false)
+    }
+
+    @Test("a strict schema may have the keywords that frameworks write, which are reported as not enforced")
+    func unenforced() throws {
+        var json = JSONGrammar()
+        var keywords: Set<String> = []
+        let properties = #"{"a": {"type": "string", "pattern": "a+"}, "b": {"type": "number", "maximum": 0.5, "multipleOf": 0.1}}"#
+        _ = try json.values(of: #"{"type": "object", "properties": \#(properties)}"#, isStrict: true, unenforced: &keywords)
+        #expect(keywords == ["pattern", "multipleOf", "maximum that is no integer"])
     }
 
     @Test(

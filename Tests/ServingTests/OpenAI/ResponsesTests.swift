@@ -99,7 +99,7 @@ struct ResponsesTests {
             (#""input": []"#, "input"), (#""store": false"#, "input"),
             (#""input": [{"type": "item_reference", "id": "x"}]"#, "input[0].type"),
             (#""input": "x", "tools": [{"type": "web_search"}]"#, "tools[0].type"), (#""input": "x", "n": 2"#, "n"),
-            (#""input": "x", "reasoning": {"budget": 1}"#, "reasoning.budget"), (#""input": "x", "text": {"verbosity": "low"}"#, "text"),
+            (#""input": "x", "reasoning": {"budget": 1}"#, "reasoning.budget"), (#""input": "x", "text": {"tone": "low"}"#, "text"),
         ])
     func refused(members: String, parameter: String) async throws {
         let answer = try await Self.post(members)

@@ -1,7 +1,7 @@
 package import Autodidact
 import HTTPTypes
 import Randomness
-import Texts
+package import Texts
 
 /// The tokens of an answer; `cached` is a part of `prompt`, and `reasoning` of `completion`.
 package typealias TokenUsage = (prompt: Int, cached: Int, completion: Int, reasoning: Int)
@@ -13,10 +13,16 @@ package protocol UpstreamCalls: Sendable {
     /// The tokens that the API has counted for the calls so far.
     var usage: TokenUsage { get }
 
-    /// Returns next messages of a conversation, with tool calls in the tagged form; `members` are further parameters as JSON texts.
-    func choices(
-        continuing conversation: AskedConversation, count: Int, isGreedy: Bool, maximumTokens: Int?, seed: Int?, members: [String: String]
-    ) async throws -> [(text: String, stopReason: StopReason)]
+    /// Whether the API has the route `responses`, or else `chat/completions`.
+    func hasRoute(forResponses: Bool) async throws -> Bool
+
+    /// Sends a client's own request, and returns the answer; nil if that was streamed, and `receive` has got its events.
+    func forward(_ request: JSONObjectText, forResponses: Bool, receive: @escaping @Sendable (String) -> Void) async throws
+        -> JSONObjectText?
+
+    /// Returns next messages of a conversation, with tool calls in the tagged form; `members` are further parameters.
+    func choices(continuing conversation: AskedConversation, count: Int, members: JSONObjectText) async throws
+        -> [(text: String, stopReason: StopReason)]
 }
 
 /// An error of an upstream API in the form in which a client may see it.
@@ -30,9 +36,14 @@ package protocol UpstreamError: Error, CustomStringConvertible {
 }
 
 extension UpstreamCalls {
-    /// Waits for the whole answer, so that an error still gets its own status if the client asks for a stream.
+    /// Answers a request that cannot be passed on as it is, by chat completions that are written anew and awaited whole.
     func answer(_ plan: CompletionPlan, notebook: Notebook?, journal: (any UseJournal)?) async throws -> StartedAnswer {
         let asked = plan.asked
+        if let refusal = asked.unreadParameter { throw refusal }
+        if asked.alternatives != nil || asked.returnsTokenIDs {
+            let name = asked.returnsTokenIDs ? "return_token_ids" : "logprobs"
+            throw APIError.unsupported(name, "cannot be relayed with this request; leave it out")
+        }
         if let solver = asked.solver {
             let model: any Policy = notebook.map { NotedPolicy(policy, notebook: $0, isAtEndpoint: true) } ?? policy
             let solved = try await SolvedAnswer(plan, solver: solver, by: model, journal: journal)
@@ -41,12 +52,13 @@ extension UpstreamCalls {
         guard var conversation = asked.conversation else { preconditionFailure("a relayed request has a conversation") }
         conversation.tools = asked.tools?.withStrictness
         let choices = try await choices(
-            continuing: notebook?.conversation(conversation) ?? conversation, count: asked.samples, isGreedy: asked.temperature == 0,
-            maximumTokens: asked.maximumTokens, seed: asked.seed, members: asked.relayedMembers)
+            continuing: notebook?.conversation(conversation) ?? conversation, count: asked.samples, members: asked.relayedMembers)
         let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self)
         for (index, choice) in choices.enumerated() { continuation.yield(.end(sequence: index, choice.stopReason, text: choice.text)) }
         continuation.finish()
-        return StartedAnswer(ticket: GenerationTicket(events: events) {}, usage: usage)
+        var started = StartedAnswer(ticket: GenerationTicket(events: events) {}, usage: usage)
+        started.wholeReply = choices.first.flatMap { $0.stopReason == .length ? nil : $0.text }
+        return started
     }
 }
 
@@ -56,14 +68,11 @@ extension CompletionPlan {
 
     /// The plan of a request that an upstream API answers, whose tokens are unknown.
     ///
-    /// - Throws: If the request is not a conversation, or asks for tokens.
+    /// - Throws: If the request is not a conversation.
     init(relaying asked: CompletionRequest, root: UInt64) throws(APIError) {
         guard asked.conversation != nil else {
             throw .invalid(
                 "this server relays only conversations; use /v1/chat/completions or /v1/responses", code: "unknown_url", status: .notFound)
-        }
-        if asked.alternatives != nil || asked.returnsTokenIDs {
-            throw .unsupported(asked.returnsTokenIDs ? "return_token_ids" : "logprobs", "is not relayed by this server; leave it out")
         }
         self.init(asked, answeredBy: [], root: root)
         request = GenerationRequest(
@@ -74,12 +83,14 @@ extension CompletionPlan {
 
 extension CompletionRequest {
     /// The parameters that differ from their defaults, as members of a chat request.
-    fileprivate var relayedMembers: [String: String] {
+    fileprivate var relayedMembers: JSONObjectText {
         let numbers: [(name: String, value: Float, neutral: [Float])] = [
-            ("temperature", temperature, [0, 1]), ("top_p", topP, [1]), ("frequency_penalty", penalties.frequency, [0]),
+            ("temperature", temperature, [1]), ("top_p", topP, [1]), ("frequency_penalty", penalties.frequency, [0]),
             ("presence_penalty", penalties.presence, [0]), ("repetition_penalty", penalties.repetition, [1]),
         ]
-        var members: [String: String] = [:]
+        var members = JSONObjectText()
+        members["max_tokens"] = maximumTokens.map { "\($0)" }
+        members["seed"] = seed.map { "\($0)" }
         for (name, value, neutral) in numbers where !neutral.contains(value) { members[name] = "\(value)" }
         if topK > 0 { members["top_k"] = "\(topK)" }
         if !stops.isEmpty { members["stop"] = JSONNode.array(stops.map(JSONNode.string)).text }
@@ -113,6 +124,16 @@ extension RequestedTools {
 }
 
 extension APIError {
+    /// The error for anything that passing a request on has thrown.
+    init(relaying error: any Error) {
+        switch error {
+        case let error as APIError: self = error
+        case let error as any UpstreamError: self.init(error)
+        case is CancellationError: self = .stopping
+        default: self = .invalid("the request cannot be relayed: \("\(error)".shown)")
+        }
+    }
+
     /// The error for a failure of the upstream API.
     init(_ error: any UpstreamError) {
         let type = error.status == 429 ? "rate_limit_error" : error.status < 500 ? "invalid_request_error" : "server_error"

@@ -1,0 +1,65 @@
+import Foundation
+import Synchronization
+import Texts
+
+/// A reader of server-sent events, which arrive in pieces that may end anywhere.
+final class EventStream: Sendable {
+    private struct State {
+        /// The bytes of the event that is not complete yet.
+        var pending: [UInt8] = []
+        var count = 0
+        var usage: EndpointUsage?
+        var error: ErrorBody?
+    }
+
+    private let state = Mutex(State())
+    private let receive: @Sendable (String) -> Void
+
+    /// - Parameter receive: Gets each event, without the blank line that ends it.
+    init(receive: @escaping @Sendable (String) -> Void) { self.receive = receive }
+
+    /// The events that were passed on.
+    var count: Int { state.withLock { $0.count } }
+    var hasBegun: Bool { count > 0 }
+    /// The latest token counts that an event has stated.
+    var usage: EndpointUsage? { state.withLock { $0.usage } }
+
+    /// The error that an event has reported; that event and all later ones are not passed on.
+    var error: ErrorBody? { state.withLock { $0.error } }
+
+    /// Takes the next bytes of the body.
+    func add(_ piece: Data) {
+        let newline = UInt8(ascii: "\n")
+        let events = state.withLock { state in
+            var events: [String] = []
+            for byte in piece where byte != UInt8(ascii: "\r") {
+                guard byte == newline, state.pending.last ?? newline == newline else {
+                    state.pending.append(byte)
+                    continue
+                }
+                if state.pending.isEmpty { continue }
+                let event = String(decoding: state.pending.dropLast(), as: UTF8.self)
+                state.pending = []
+                let data = event.split(separator: "\n").first { $0.hasPrefix("data:") }.map { String($0.dropFirst("data:".count)) }
+                if let data, data.contains("_tokens\"") { state.usage = EndpointUsage.stated(in: Data(data.utf8)) ?? state.usage }
+                state.error = state.error ?? data.flatMap(Self.error(in:))
+                // A comment before the first data must not fix the status, since an error may follow.
+                guard state.error == nil, data != nil || state.count > 0 else { continue }
+                state.count += 1
+                events.append(event)
+            }
+            return events
+        }
+        events.forEach(receive)
+    }
+
+    /// Ends the body, whose last event may lack its blank line.
+    func finish() { add(Data("\n\n".utf8)) }
+
+    private static func error(in data: String) -> ErrorBody? {
+        guard data.contains("\"error\""), let body = JSONObjectText(data), body["error"] != nil || body["type"] == "\"error\"" else {
+            return nil
+        }
+        return (try? JSONDecoder().decode(ErrorBody.self, from: Data(data.utf8))) ?? ErrorBody(text: "the stream ended with an error")
+    }
+}

@@ -1,0 +1,92 @@
+import Autodidact
+import HTTPTypes
+import Synchronization
+import Testing
+import Texts
+import WebServer
+
+@testable import Serving
+
+@Suite("An answer that passes a relay")
+struct ForwardingTests {
+    /// An API that sends its second event only once the client has the first.
+    private struct WaitingAPI: UpstreamCalls {
+        let received: AsyncStream<Void>
+
+        var policy: any Policy { preconditionFailure("no solver is used") }
+        var usage: TokenUsage { (0, 0, 0, 0) }
+
+        func hasRoute(forResponses: Bool) -> Bool { true }
+
+        func forward(_ request: JSONObjectText, forResponses: Bool, receive: @escaping @Sendable (String) -> Void) async -> JSONObjectText?
+        {
+            receive(#"data: {"choices": [{"index": 0, "delta": {"content": "Hel"}}]}"#)
+            for await _ in received { break }
+            receive(#"data: {"choices": [{"index": 0, "delta": {"content": "lo"}, "finish_reason": "stop"}]}"#)
+            receive("data: [DONE]")
+            return nil
+        }
+
+        func choices(continuing conversation: AskedConversation, count: Int, members: JSONObjectText) -> [(
+            text: String, stopReason: StopReason
+        )] { [] }
+    }
+
+    private final class Log: Sendable {
+        let lines = Mutex<[String]>([])
+    }
+
+    private func answer(to request: String = "{}", isResponse: Bool = false) throws -> ForwardedAnswer {
+        ForwardedAnswer(
+            to: try #require(JSONObjectText(request)), isResponse: isResponse, uniquePart: String(repeating: "a", count: 32), created: 1,
+            members: ["model": .string("served")])
+    }
+
+    @Test("the client gets each event before the API sends the next, and the answer is recorded before the last")
+    func streams() async throws {
+        let (received, signal) = AsyncStream.makeStream(of: Void.self)
+        let log = Log()
+        let request = try #require(JSONObjectText(#"{"stream": true}"#))
+        var forwarding = Forwarding(calls: WaitingAPI(received: received), request: request, answer: try answer())
+        forwarding.ended = { answer in log.lines.withLock { $0.append("recorded \(answer.responses[0].text)") } }
+        let response = try await forwarding.response(to: HTTPRequest(method: .post, scheme: "http", authority: "localhost", path: "/"))
+        try await response.body.write { bytes in
+            log.lines.withLock { $0.append(String(decoding: bytes, as: UTF8.self)) }
+            signal.yield()
+        }
+        let lines = log.lines.withLock { $0 }
+        try #require(lines.count == 4)
+        #expect(lines[0].contains(#""Hel""#) && lines[2...] == ["recorded Hello", "data: [DONE]\n\n"])
+    }
+
+    @Test("streamed calls are joined from their pieces, and kept apart even if they share an index")
+    func calls() throws {
+        var answer = try answer()
+        let pieces = [#""name": "find", "arguments": "{\"id\":""#, #""arguments": " 7}""#, #""name": "list", "arguments": """#]
+        for piece in pieces {
+            _ = answer.take(event: #"data: {"choices": [{"delta": {"tool_calls": [{"index": 0, "function": {\#(piece)}}]}}]}"#)
+        }
+        #expect(answer.responses[0].isCut)
+        _ = answer.take(event: #"data: {"choices": [{"delta": {}, "finish_reason": "tool_calls"}]}"#)
+        #expect(ToolCall.split(answer.responses[0].text).calls.map { $0.name + $0.arguments } == [#"find{"id": 7}"#, "list{}"])
+        #expect(!answer.responses[0].isCut)
+    }
+
+    @Test(
+        "an answer that was cut off or refused is not recorded as whole",
+        arguments: [#""content": "a"}, "finish_reason": "MAX_TOKENS""#, #""refusal": "No."}, "finish_reason": "stop""#])
+    func unfinished(rest: String) throws {
+        var answer = try answer(to: #"{"n": 2}"#)
+        _ = answer.take(whole: try #require(JSONObjectText(#"{"choices": [{"index": 1, "message": {\#(rest)}]}"#)))
+        #expect(answer.responses.map(\.isCut) == [true, true])
+    }
+
+    @Test("a response gets an id of its own, from which the API's is read back")
+    func ids() throws {
+        var answer = try answer(isResponse: true)
+        let body = answer.take(whole: try #require(JSONObjectText(#"{"id": "resp_17", "output": []}"#)))
+        let id = try #require(answer.id)
+        #expect(id != "resp_17" && body.value(of: "id") == .string(id) && ForwardedAnswer.upstreamID(in: id) == "resp_17")
+        #expect(ForwardedAnswer.upstreamID(in: "resp_" + String(repeating: "a", count: 32)) == nil)
+    }
+}
