@@ -8,6 +8,8 @@ struct RowAnswer {
     /// Nil for a calculation that has no value.
     var response: String?
     var confidence: Double?
+    /// The model's own probability of the whole response, before any calibration.
+    var probability: Double?
     /// The model's text, if the response is its computed value.
     var expression: String?
     /// The probability of each label, if they were computed.
@@ -18,6 +20,8 @@ struct RowAnswer {
     var isInputTruncated = false
     /// Whether the response lacks the form of the given answers.
     var isMalformed = false
+    /// Whether the response passes the certified threshold.
+    var isSure = false
 }
 
 /// The columns that `apply` adds to each row.
@@ -29,11 +33,13 @@ struct AddedColumns {
     var labels: [String] = []
     /// Whether the given answers have a form that a response may lack.
     var marksMalformed = false
+    /// The rule of the column `sure`; nil if there is no such column.
+    var sure: SureRule?
 
     /// The names, unless the file has such columns itself.
     var names: [String] { cells(of: nil).map { $0.name } }
 
-    /// The cells of an answer; all are empty without one.
+    /// The cells of an answer; without one they are empty, and the row is not sure.
     func cells(of answer: RowAnswer?) -> [RowOutput.AddedCell] {
         var cells: [RowOutput.AddedCell] = [("response", answer?.response, false)]
         cells.append(("confidence", RowOutput.fourDecimals(answer?.confidence), true))
@@ -43,6 +49,7 @@ struct AddedColumns {
             cells.append((LabelProbabilities.field(of: label), RowOutput.fourDecimals(answer?.probabilities?[index]), true))
         }
         if marksMalformed { cells.append(("malformed", answer.map { String($0.isMalformed) }, true)) }
+        if sure != nil { cells.append(("sure", String(answer?.isSure == true), true)) }
         return cells
     }
 }
@@ -56,7 +63,7 @@ extension Predictor {
         var answers: [String: RowAnswer] = [:]
         for (text, found) in zip(distinct, try await predictions(for: distinct)) {
             answers[text] = RowAnswer(
-                response: found.response, confidence: found.confidence, probabilities: found.probabilities,
+                response: found.response, confidence: found.confidence, probability: found.confidence, probabilities: found.probabilities,
                 isInputTruncated: found.isTruncated)
         }
         return texts.map { text in text.flatMap { answers[$0] } }

@@ -168,6 +168,7 @@ struct Answerer {
         var answer = RowAnswer(response: text)
         answer.isTruncated = completion.stopReason == .length
         if let logprob {
+            answer.probability = exp(logprob)
             let tokens = solving == nil ? completion.tokens.count : 1
             answer.confidence = calibration?.confidence(ofLogprob: logprob, tokens: tokens, isTruncated: answer.isTruncated)
         }

@@ -126,8 +126,14 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             if let identity = answerer.solverIdentity { key += " \(identity)" }
             if notes != nil, let noted = policy as? NotedPolicy { key += " \(noted.snapshot().weightsHash)" }
             try host.paidAnswers?.open(at: try AnswerFile.url(of: [manifest?.model ?? source.model.exactName], on: key + destination.path))
+            var columns = answerer.columns
+            if resolved == nil && !needsLanguageModel {
+                columns.sure = source.card?.sure
+            } else if source.card?.sure != nil {
+                environment.notify("note: there is no column 'sure', because these options change the answers that were certified")
+            }
             var summary = try await write(
-                survey, adding: answerer.columns, to: destination, key: key,
+                survey, adding: columns, to: destination, key: key,
                 origin: (source.card?.runID ?? source.model.exactName, source.card?.improvement), notify: environment.notify
             ) { try await answerer.answers(to: $0) }
             try host.paidAnswers?.remove()
@@ -152,7 +158,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         let predictor = try winner.predictor(cores: environment.cores)
         let labels: [String] = try addsProbabilities ? LabelProbabilities.labels(of: predictor, named: run) : []
         var summary = try await write(
-            survey, adding: AddedColumns(labels: labels), to: destination,
+            survey, adding: AddedColumns(labels: labels, sure: winner.card.predictorSure), to: destination,
             key: [survey.contentHash, predictor.identity, promptField ?? ""].joined(separator: " "),
             origin: (winner.runID ?? "", winner.improvement), notify: environment.notify
         ) { try await predictor.rowAnswers(to: $0) }
@@ -189,7 +195,12 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         var hasNotedFormula = survey.firstGuarded != nil
         while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
             try Task.checkCancellation()
-            let answers = try await answering(try rows.map(survey.prompt))
+            let prompts = try rows.map(survey.prompt)
+            var answers = try await answering(prompts)
+            for (index, prompt) in prompts.enumerated() {
+                guard let rule = columns.sure, let prompt, let answer = answers[index] else { continue }
+                answers[index]?.isSure = rule.isSure(of: answer, to: prompt)
+            }
             let lines = zip(rows, answers).map { row, answer -> String in
                 let cells: [RowOutput.AddedCell] = zip(names, columns.cells(of: answer)).map { ($0, $1.text, $1.isNumber) }
                 return format.line(row, adding: cells)

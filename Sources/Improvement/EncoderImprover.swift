@@ -70,6 +70,7 @@ struct EncoderImprover {
         var test = FinalTest(
             improved: answers, weightsHash: "", start: start, budget: .time(open.watch, deadline: limit),
             predictor: FinalTest.TestedPredictor(winner, earlier: earlier))
+        test.certifies = open.record.request.sure != nil
         test.givenAlone = try contest.beforeSelfTraining(of: winner, earlier: earlier)
         let measured = try await test.run(known: EvaluationCache())
         return try open.conclude(with: try await open.result(of: measured, run: nil, beside: baselines, ending: ending, began: began))

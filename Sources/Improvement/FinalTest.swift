@@ -16,6 +16,8 @@ struct FinalTest {
     var validated: [Episode] = []
     /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
     var overtime = 0.0
+    /// Whether a predictor answers the held-out rows too, which propose the thresholds of `--sure`.
+    var certifies = false
     /// The model from before self-teaching; nil if there is none.
     var givenAlone: GreedyAnswers?
     /// Puts that model's weights in the place of the improved ones; nil if it has its own.
@@ -113,6 +115,11 @@ struct FinalTest {
             wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, improved.episodes
         ).joined()
 
+        let calibration = Calibration(of: calibrating, in: family)
+        if certifies && predictor != nil {
+            calibrating = try await improved.episodes(on: try improved.problems(.heldOut, atMost: CountLimits.items))
+        }
+
         var untaught: [Episode] = []
         if let givenAlone {
             try await undoSelfTeaching?()
@@ -131,8 +138,7 @@ struct FinalTest {
         try family.verifier.confirm()
         return Measurement(
             after: played.map(Self.wrongIfUnscorable), before: before, givenAlone: untaught.map(Self.wrongIfUnscorable),
-            heldOut: calibrating,
-            calibration: Calibration(of: calibrating, in: family),
+            heldOut: calibrating, calibration: calibration,
             unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
             unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint, predictor: predictor
         )

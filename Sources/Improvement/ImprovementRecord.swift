@@ -50,6 +50,8 @@ struct ImprovementRecord: Sendable, Codable {
     var evaluationSeconds = 0.0
     /// Turns the probability of a response into the chance that it is right; nil before the end, and for preferences.
     var calibration: Calibration?
+    /// The rule by which the winner is sure of an answer; nil before the end, and without `--sure`.
+    var sure: SureRule?
     var result: ImprovementResult?
     /// The progress of the predictors; nil if none competes.
     var contest: PredictorContest.State?

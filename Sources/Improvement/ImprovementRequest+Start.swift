@@ -79,9 +79,14 @@ extension PreparedJob {
         reading.instruction = request.instruction
         reading.isAtEndpoint = request.isAtEndpoint
         reading.seconds = request.seconds
+        reading.loggedJob = request.job
+        reading.removesTemplate = request.means == .weights || request.means == .encoder
         if let warning = reading.warning { environment.notify(warning) }
         if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
         try await self.init(request.task, for: reading, host: host)
+        if let sure = request.sure, let warning = try Certification.check(accuracy: sure, for: job, isAtEndpoint: request.isAtEndpoint) {
+            environment.notify(warning)
+        }
         if let learned = try request.earlierWinner(in: environment)?.header ?? start?.card()?.job,
             let old = learned.columns.answer, let new = job.header.columns.answer, old.lowercased() != new.lowercased()
         {

@@ -87,6 +87,10 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     ///
     /// With this, `ask` or `answers`, the first stage is `aspl`. If cheaper models compete, it is their encoder too.
     public var embeddings: String?
+    /// The share of the sure answers that must be right, such as 0.97, for which a threshold is certified; nil for none.
+    public var sure: Double?
+    /// The job to learn if the file is a log of several, by its place in the order of size, from 1; nil for the largest.
+    public var job: Int?
 
     /// True if predictors compete for a job that they can learn; it is decided when the improvement starts.
     var admitsPredictors: Bool?
@@ -217,6 +221,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
             ("maximum-tokens", maximumTokens, 1...CountLimits.repetitions), ("calls", calls, counts), ("tokens", tokens, counts),
             ("ask", ask, 1...ASPL.mostLabels),
         ])
+        if let sure, !Self.sureRange.contains(sure) { throw BadInput("--sure must be from 50% to 99.9%, such as 97%") }
         if means == .encoder { return try checkNeedsNoLanguageModel() }
         if let askingOption, means == .notes {
             throw BadInput("\(askingOption) is for training, and this improves only the prompt; leave it out")

@@ -242,6 +242,7 @@ final class Improver {
             predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) },
             validated: decoding?.episodes ?? choice.heldOut,
             overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
+        test.certifies = record.request.sure != nil
         if let predictor = choice.winner {
             test.givenAlone = try contest.beforeSelfTraining(of: predictor, earlier: earlier)
         } else if let given = stages.map(\.summary).lastBeforeSelfTeaching {

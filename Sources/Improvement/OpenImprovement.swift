@@ -245,6 +245,12 @@ final class OpenImprovement {
         }
         result.selfTeaching = analysis.selfTeaching(in: stages)
         result.id = record.id
+        result.isAgreement = record.header.isLog
+        if let accuracy = record.request.sure {
+            let certification = Certification(accuracy: accuracy, of: measured, on: job.job)
+            record.sure = certification.rule
+            result.sure = certification.figures
+        }
         if record.header.kind == .calculations, record.request.kind == nil {
             // Earlier releases took a file with an equation in each row for numbers, and its responses still are numbers.
             let rows = job.job.answered(.train)

@@ -63,6 +63,9 @@ struct RowSurvey {
         isDelimited = stream.isDelimited
         if let guess = stream.encodingGuess { notify("note: \(path) was read as \(guess)") }
         let known = columns.prefix(12).joined(separator: ", ").shown
+        if prompts == 0, header.columns.template != nil, columns.contains(where: { ["request", "messages", "input"].contains($0) }) {
+            throw BadInput("\(path): no row is a request with the template that the model has learned; name a log of the same application")
+        }
         guard prompts > 0 else {
             let sought = promptField == nil ? layout : named
             throw BadInput(

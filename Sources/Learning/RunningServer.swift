@@ -27,6 +27,8 @@ public struct RunningServer: Sendable, Hashable, Codable {
     public internal(set) var upstream: String?
     /// The predictor that answers, which has no conversation format, context, batch or precision; nil for a language model.
     public internal(set) var winner: String?
+    /// The share of the local answers that is certified to be right, if `upstream` is the fallback of `winner`; else nil.
+    public internal(set) var sure: Double?
     /// The notes for everybody at its start, such as `1 instruction, 40 examples`; nil if it serves none.
     public let notes: String?
     /// The rules for who can see and teach what, one sentence each; nil if the server does not learn.

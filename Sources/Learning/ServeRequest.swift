@@ -9,6 +9,7 @@ import Remote
 import Reports
 public import RunStore
 public import Serving
+import TaskLibrary
 public import Tensors
 import Texts
 
@@ -76,6 +77,8 @@ public struct ServeRequest: Sendable {
     public var notes: String?
     /// Assignments such as `backend.connections=4` for a model at an endpoint.
     public var backendSettings: [String] = []
+    /// The model behind an API, as `openai+URL#MODEL`, that answers whatever the source is not sure of; nil for none.
+    public var fallback: String?
 
     /// A request with the defaults of `autodidact serve`.
     public init(
@@ -130,6 +133,8 @@ public struct ServeRequest: Sendable {
         var options = ServerOptions(ownerToken: ownerToken)
         do { options.origins = try AllowedOrigins(allowedOrigins) } catch { throw BadInput("--allow-origin: \(error)") }
         try await environment.fetchJudge(of: learning?.task.verifier ?? solverTask?.verifier)
+        options.unenforced = UnenforcedKeywords(tell: environment.notify)
+        if let fallback { return try await serve(before: fallback, options: options, environment: environment, while: work) }
         if let winner = try winner(in: environment) {
             return try await listen(as: winner, options: options, environment: environment, while: work)
         }
@@ -164,7 +169,7 @@ public struct ServeRequest: Sendable {
         }
     }
 
-    private func addEncoder(to options: inout ServerOptions, environment: RunEnvironment) async throws {
+    func addEncoder(to options: inout ServerOptions, environment: RunEnvironment) async throws {
         if let embeddings { options.encoder = try await sentenceEncoder(named: embeddings, environment: environment) }
         options.encoderFailed = { environment.notify("--embeddings: \(errorMessage(for: $0))") }
     }
@@ -178,6 +183,7 @@ public struct ServeRequest: Sendable {
         if embeddings == nil { try environment.checkKeys(for: []) }
         var options = options
         try await addEncoder(to: &options, environment: environment)
+        options.removeTemplate(of: winner.header)
         let predictor = try winner.predictor(cores: environment.cores)
         let policy = PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction)
         let isExport = winner.name.hasPrefix("/")
@@ -211,6 +217,10 @@ public struct ServeRequest: Sendable {
         }
         options.notes = server.notes
         if let card = server.continuedJob { options.follow(card.job, learns: true) }
+        if try source.card()?.job.columns.template?.isRemoved == true {
+            programs.environment.notify(
+                "note: the model was trained without its log's template, which --learn does not remove from requests")
+        }
         return try await server.during { [options] in
             try await listen(
                 source, relay: connection?.relay, learning: server, options: options, environment: programs.environment, while: work)
@@ -253,7 +263,7 @@ public struct ServeRequest: Sendable {
             from: answers, as: served, running: running, journal: learning?.journal, options: options, clock: clock, while: work)
     }
 
-    private func listen<Result: Sendable>(
+    func listen<Result: Sendable>(
         from answers: AnswerSource<EngineSwitch>, as served: ServedModelName, running: RunningServer, journal: (any UseJournal)?,
         options: ServerOptions, clock: any WorldClock, while work: @escaping @Sendable (RunningServer) async throws -> Result
     ) async throws -> Result {

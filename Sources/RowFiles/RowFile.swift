@@ -112,6 +112,20 @@ public struct RowFile: Sendable {
         (self.rows, self.repetitions) = (rows, repetitions)
     }
 
+    /// The file with other rows, which are valid JSON and were made of its own.
+    package init(_ file: RowFile, converted: [(number: Int, json: String)], unit: RowUnit) {
+        name = file.name
+        contentHash = file.contentHash
+        self.unit = unit
+        rows = converted.enumerated().map { Row(number: $1.number, place: $0 + 1, json: ArraySlice($1.json.utf8)) }
+        repetitions = []
+        faults = []
+        numbers = NumberStyle()
+        encodingGuess = file.encodingGuess
+        layout = .other
+        inferredNames = nil
+    }
+
     /// The content of a file that gzip has compressed; any other file as it is.
     static func unpacked(_ file: [UInt8]) throws(RowFileFault) -> [UInt8] {
         if Gzip.hasMagic(file), Gzip.exceeds(mostBytes, file) { throw RowFileFault(.unpacksTooLarge(.gzip, limit: mostBytes)) }

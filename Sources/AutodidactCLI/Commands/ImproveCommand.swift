@@ -19,7 +19,7 @@ struct ImproveCommand: AsyncParsableCommand {
             Its budget of time, calls and tokens is never exceeded.
             """)
 
-    @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook; or a folder with a train file and a test file.")
+    @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook; a folder with a train file and a test file; or an API's log.")
     var file: String?
     @Option(help: "\(ModelName.help); or openai+http://HOST:PORT/v1#MODEL. (default: a SmolLM2 whose size suits the time and the cores)")
     var model: String?
@@ -45,6 +45,17 @@ struct ImproveCommand: AsyncParsableCommand {
         transform: WholeNumber.reader(1...CountLimits.repetitions))
     var maximumTokens: Int?
 
+    @Option(
+        help: ArgumentHelp(
+            "Certify a confidence above which at least this share of the answers is right, such as 97%.", valueName: "share"),
+        transform: Self.share)
+    var sure: Double?
+    @Option(
+        name: .customLong("job"),
+        help: ArgumentHelp("The job to learn from a log of several, as the note on the log numbers them. (default: 1)", valueName: "n"),
+        transform: WholeNumber.reader(1...CountLimits.items))
+    var loggedJob: Int?
+
     @OptionGroup(title: "Labels that it asks for") var asking: AskingOptions
     @OptionGroup(title: "Notes in the prompt") var noting: NotingOptions
     @OptionGroup(title: HarnessOptions.title) var played: HarnessOptions
@@ -68,6 +79,11 @@ struct ImproveCommand: AsyncParsableCommand {
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
+    private static func share(_ text: String) throws -> Double {
+        guard let share = ImprovementRequest.share(in: text) else { throw ValidationError("write a percentage, such as 97%") }
+        return share
+    }
+
     func validate() throws {
         guard resume != nil else {
             if file == nil { throw ValidationError("name a file of rows, as in 'autodidact improve tickets.csv --time 20m'") }
@@ -77,7 +93,8 @@ struct ImproveCommand: AsyncParsableCommand {
             file, model, from, job.firstGiven, judged.verifier, judged.rubric, instruction, promptField, answerField, noting.teacher,
             noting.notes,
         ]
-        if texts.contains(where: { $0 != nil }) || noting.by != nil || seed != nil || !assignments.isEmpty
+        if texts.contains(where: { $0 != nil }) || noting.by != nil || seed != nil || sure != nil || loggedJob != nil
+            || !assignments.isEmpty
             || programs.isUnconfined || precision != nil || maximumTokens != nil || played.harness != nil || asking.isGiven
         {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
@@ -96,6 +113,8 @@ struct ImproveCommand: AsyncParsableCommand {
         (request.maximumTokens, request.harness) = (maximumTokens, played.harness)
         (request.ask, request.answers, request.embeddings) = (asking.ask, asking.answers, asking.embeddings)
         request.from = from
+        request.sure = sure
+        request.job = loggedJob
         request.verifier = judged.verifier
         request.rubric = judged.rubric
         return request

@@ -13,7 +13,7 @@ struct ServeCommand: AsyncParsableCommand {
         commandName: "serve", abstract: "Serve a run's result, or any model, over the OpenAI API.",
         discussion: """
             Answers /v1/models, /v1/completions, /v1/chat/completions and /v1/responses until it is interrupted; open requests are \
-            then answered first. Parameters that docs/reference/routes.md does not list are refused, never ignored.
+            then answered first. Parameters that docs/reference/routes.md does not list are refused, or passed on by a relay.
 
             With --learn it learns from its use: try 'autodidact serve seedling --learn --task arithmetic'.
             """)
@@ -46,6 +46,12 @@ struct ServeCommand: AsyncParsableCommand {
                 + "/v1/completions gets none. Unlike in a test, a local model is not held to a task's labels.",
             valueName: "file"))
     var notes: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "Answer only what a result of 'improve --sure' is sure of, and relay the rest to this model: openai+URL#MODEL.",
+            valueName: "model"))
+    var fallback: String?
 
     @Option(help: ArgumentHelp("The model's name for clients. (default: the run's id, or the last part of the model's name)"))
     var name: String?
@@ -116,6 +122,7 @@ struct ServeCommand: AsyncParsableCommand {
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
         (request.ownerToken, request.allowedOrigins) = (try server.ownerToken(learns: learning.isOn), server.origins)
         (request.embeddings, request.solver, request.notes, request.backendSettings) = (embeddings, solver, notes, backend)
+        request.fallback = fallback
         request.adapters = adapters.compactMap(NamedAdapter.init(parsing:))
         request.attempts = attempts.request(check: self.solver.attemptCheck)
         if isSolved && !learning.isOn {
@@ -145,6 +152,7 @@ struct ServeCommand: AsyncParsableCommand {
                 ?? "conversation \(server.conversation), context \(server.context), \(server.sequences) sequences together, "
                 + "precision \(precision)"
             console.note("serving '\(server.model)' at \(server.address) (\(server.winner ?? details))")
+            if server.sure != nil { console.note("requests that it is not sure of, and a few audits, are \(details)") }
             if let names = server.adapters { console.note("adapters: \(names.joined(separator: ", "))") }
             if let notes = server.notes { console.note("prompts get \(notes)") }
             if let name = server.embeddings { console.note("embedding with '\(name)'") }

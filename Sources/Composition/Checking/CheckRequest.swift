@@ -133,7 +133,11 @@ public struct CheckRequest: Sendable, Hashable, Codable {
     private func reading(for result: TrainedResult?) throws -> TaskReading {
         guard let result, result.run != nil, problems == nil, task.verifier == nil, task.kind == nil, let card = try result.card(),
             card.isTested, !card.isPlayed
-        else { return try TaskReading(for: [result]) }
+        else {
+            var reading = try TaskReading(for: [result])
+            reading.removesTemplate = problems == nil
+            return reading
+        }
         return try TaskReading(continuing: result)
     }
 

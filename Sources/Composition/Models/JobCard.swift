@@ -28,6 +28,10 @@ package struct JobCard: Sendable, VersionedFile {
     package let isPlayed: Bool
     /// The map from a response's probability to its confidence; nil unless that test or an export made one.
     package private(set) var calibration: Calibration?
+    /// The rule by which these weights are sure of an answer; nil unless that test had `--sure`.
+    package private(set) var sure: SureRule?
+    /// The same for the predictor that won in their place.
+    package private(set) var predictorSure: SureRule?
     /// The frequency penalty of greedy responses in that test; nil for none.
     package private(set) var frequencyPenalty: Float?
     /// The line break that ended all prompts of the run, or an empty text; nil unless an export made the calibration.
@@ -52,6 +56,7 @@ package struct JobCard: Sendable, VersionedFile {
         maximumTokens = JSONLTask.defaultMaximumTokens
         isTested = record.result != nil
         isPlayed = false
+        predictorSure = record.sure
     }
 
     /// The card of a stored run; nil if its task is built in.
@@ -71,6 +76,8 @@ package struct JobCard: Sendable, VersionedFile {
         // If a predictor won, the test and its calibration are those of the predictor.
         isTested = record?.result?.weightsHash == run.weightsHash && record?.result?.winner == nil
         calibration = isTested ? record?.calibration : nil
+        sure = isTested ? record?.sure : nil
+        predictorSure = record?.result?.winner == nil ? nil : record?.sure
         frequencyPenalty = isTested ? record?.result?.frequencyPenalty.map { Float($0) } : try manifest.recordedFrequencyPenalty()
         let isStage = record?.result?.stages.contains { $0.runID == run.id } == true
         improvement = isStage && record?.result?.weightsHash == run.weightsHash ? record?.result?.id : nil
@@ -104,6 +111,14 @@ package struct JobCard: Sendable, VersionedFile {
         return card
     }
 
+    /// The card of weights that were converted to another number format, whose sure answers no test has certified.
+    var converted: JobCard {
+        var card = portable
+        card.sure = nil
+        card.predictorSure = nil
+        return card
+    }
+
     /// The verifier of an exported card if a program or a model judged the responses.
     static let externalVerifier = "external"
 
@@ -125,6 +140,7 @@ package struct JobCard: Sendable, VersionedFile {
         let header: Job.Header
         let instruction: String
         let calibration: Calibration?
+        let sure: SureRule?
         let result: ImprovementResult?
     }
 }

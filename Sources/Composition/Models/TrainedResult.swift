@@ -61,7 +61,7 @@ package enum TrainedResult: Sendable {
     /// The same as metadata of a GGUF file.
     package func metadata(card: JobCard?) throws -> [String: String] {
         var texts = [RowDigests.metadataKey: try jsonText(RowDigests(rows: try knownRows()))]
-        texts[JobCard.metadataKey] = try card.map { try jsonText($0.portable) }
+        texts[JobCard.metadataKey] = try card.map { try jsonText($0.converted) }
         return texts
     }
 }

@@ -10,6 +10,8 @@ package struct JobFiles: Sendable, Codable {
     private(set) var database: String?
     /// The test and validation files of a folder, in this order.
     private(set) var foundTests: [String] = []
+    /// The input and output files of OpenAI's batches, which are read as one if a folder has no other rows.
+    private(set) var batchFiles: [String] = []
 
     private enum CodingKeys: CodingKey { case rows, test, database }
 
@@ -40,11 +42,22 @@ package struct JobFiles: Sendable, Codable {
             }
             return found.first.map { folder + $0 }
         }
+        if !tables.isEmpty, try tables.allSatisfy({ try Self.isOfBatch(folder + $0) }) {
+            batchFiles = tables.map { folder + $0 }
+            return
+        }
         guard let train = try file(named: ["train", "training"]) else {
             throw BadInput("the folder '\(path)' has no file with 'train' in its name; name the file to learn from")
         }
         rows = train
         if test == nil { foundTests = try [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]].compactMap(file) }
+    }
+
+    /// Whether a file begins with a line of a batch.
+    private static func isOfBatch(_ path: String) throws -> Bool {
+        guard path.lowercased().hasSuffix(".jsonl"), let handle = FileHandle(forReadingAtPath: path) else { return false }
+        let start = String(decoding: try handle.read(upToCount: 1 << 16) ?? Data(), as: UTF8.self)
+        return start.contains("\"custom_id\"") && (start.contains("\"body\"") || start.contains("\"error\""))
     }
 
     /// The file that a row of a split is in.

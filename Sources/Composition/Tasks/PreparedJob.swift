@@ -39,7 +39,13 @@ package struct PreparedJob: Sendable {
         let database = try files.database.map { try OpenedDatabase(path: $0) }
         let (kind, options) = try reading.readerOptions(for: request, host: host)
         let own = options.verifier == nil ? nil : try request.rowVerifier(programs: host)
-        func read(_ path: String) throws -> JobReader.File { (path, try OpenedTask.bytes(of: path)) }
+        let batchFiles = files.batchFiles
+        func read(_ path: String) throws -> JobReader.File {
+            guard path == request.name, !batchFiles.isEmpty else {
+                return (path, try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path))
+            }
+            return (path, Array(try batchFiles.map { try OpenedTask.bytes(of: $0) }.joined(separator: [UInt8(ascii: "\n")])))
+        }
         let reader =
             if let harness = request.harness {
                 try await JobReader(

@@ -2,6 +2,7 @@
 
 import Autodidact
 import Foundation
+import RunStore
 import TaskLibrary
 import Texts
 
@@ -101,6 +102,7 @@ extension TaskRequest {
     /// Whether only the reader of jobs takes these options.
     var isJob: Bool {
         guard isFile, let name else { return false }
+        if name.hasSuffix("/" + UseStore.fileName) || name == UseStore.fileName { return true }
         return jobOption != nil || verifier == nil && FileManager.default.fileExists(atPath: name + "/")
     }
 

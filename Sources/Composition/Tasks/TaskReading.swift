@@ -13,6 +13,10 @@ package struct TaskReading: Sendable {
     /// The user's description of the task.
     package var instruction: String?
     package var isAtEndpoint = false
+    /// The job to take from a log, by its place in the order of size, from 1; nil for the largest.
+    package var loggedJob: Int?
+    /// Whether the requests of a log lose their constant text, since weights are trained on them.
+    package var removesTemplate = false
     /// The time limit of the whole work; nil for none.
     package var seconds: Double?
     /// Whether the file is only measured on.
@@ -99,6 +103,8 @@ package struct TaskReading: Sendable {
         options.rehearsed = rehearsed
         options.isTestOnly = isTestOnly
         options.seconds = seconds
+        options.loggedJob = loggedJob
+        options.removesTemplate = removesTemplate
         guard let job = recognised else { return (kind, options) }
         let isSameKind = kind == nil || kind == job.kind
         // Rehearsed rows hold their references in the form of their own verifier.

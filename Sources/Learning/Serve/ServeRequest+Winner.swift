@@ -57,12 +57,19 @@ extension PredictorPolicy {
 }
 
 extension ServerOptions {
+    /// Lets clients go on sending the requests that a job's log had.
+    mutating func removeTemplate(of job: Job.Header) {
+        if let template = job.columns.template, template.isRemoved { removingTemplate = { template.filling(of: $0) } }
+    }
+
     /// Gives chat responses the form of a job's answers.
     ///
     /// - Parameter learns: Whether feedback may teach members and labels that the job did not have.
     mutating func follow(_ job: Job.Header, learns: Bool) {
         shape = learns ? job.shape?.generalised : job.shape
         grammar = shape?.grammar()
+        // A memory tells applications apart by their system messages.
+        if !learns { removeTemplate(of: job) }
         if !learns, case .labels(let known) = job.responseSpace { labels = known }
         guard job.kind == .calculations else { return }
         computed = { CalculationVerifier.response(for: $0) }

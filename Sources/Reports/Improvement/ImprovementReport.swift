@@ -23,6 +23,7 @@ extension ImprovementResult {
             : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
         return "Measured\(winner == nil ? computed : "") on \(rows): \(measure). Brackets hold 95 % intervals.\(disagreement)"
+            + (isAgreement == true ? " The given answers are those of the logged model, which may be wrong itself." : "")
             + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "") + penaltyCaveat
     }
 
@@ -34,9 +35,9 @@ extension ImprovementResult {
         return " The improved model had a frequency penalty of \(frequencyPenalty) against loops; other programs need it too."
     }
 
-    /// The sentences that name the model which answers, the gain of self-teaching, and the baselines which do as well.
+    /// The sentences that name the model which answers, the gain of self-teaching, the sure answers, and the baselines which do as well.
     private var verdicts: [String] {
-        let comparisons: [String] = (selfTeachingVerdict.map { [$0] } ?? []) + baselineVerdicts
+        let comparisons: [String] = [selfTeachingVerdict, sureVerdict].compactMap(\.self) + baselineVerdicts
         guard trials != nil else { return comparisons }
         let loser = winner != nil && !runID.isEmpty ? " The language model did not win; it is run \(runID)." : ""
         return ["The \(winner ?? "language model") was chosen on the held-out rows, and gives the answers.\(loser)"] + comparisons
@@ -45,7 +46,7 @@ extension ImprovementResult {
     /// The measures of a score that do not carry the claim.
     private func others(of score: Score) -> [MeasuredValue] {
         let key = primary(score).key
-        return ((score.measures ?? []) + [score.accuracyAsMeasure]).filter { $0.key != key }
+        return ((score.measures ?? []) + [score.accuracy(named: accuracyName)]).filter { $0.key != key }
     }
 
     /// The condition under which the stages can be repeated.
@@ -79,9 +80,11 @@ extension ImprovementResult {
         let options = places.store + places.models
         let found: [String] = stages.filter { $0.isPromoted && $0.foundResponses != nil }.map { "export \($0.runID) --problems FILE" }
         let commands =
-            (play == nil ? ["apply \(id) FILE --output OUT"] : []) + [
+            (play == nil ? ["apply \(id) FILE --output OUT"] : [])
+            + [
                 "export \(id) \(budget == nil ? "--model DIR" : "--notes FILE")", "serve \(id)",
-            ] + found.suffix(1)
+                sure?.isCertified == true ? "serve \(id) --fallback openai+URL#MODEL" : nil,
+            ].compactMap(\.self) + found.suffix(1)
         var uses = commands.enumerated().map { [$0 == 0 ? "use it" : "", "autodidact \($1)\(options)"] }
         if let from, beatsImprovedModel(before) { uses = [["next", "keep using \(from); 'last' now names the worse result"]] }
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
@@ -108,7 +111,7 @@ extension ImprovementResult {
             blocks.append(table(columns: columns(["trial", "time", "held-out result", "rows"], figures: 1..<4), rows: rows, color: color))
         }
         if !stages.isEmpty {
-            let measured = primaryMeasure == nil ? "held-out accuracy" : "held-out result"
+            let measured = primaryMeasure == nil ? "held-out \(accuracyName)" : "held-out result"
             let titles = ["stage", "time", measured, "rows", "decision"]
             blocks.append(table(columns: columns(titles, figures: 1..<4), rows: stageRows, color: color))
             let lines = stages.map { "  " + visible($0.command) }.joined(separator: "\n")
@@ -211,7 +214,8 @@ extension ImprovementResult {
 
     private var leadSentence: String {
         let own = primary(after)
-        return (primaryMeasure == nil ? "\(own.fullText) of its answers are right" : "\(own.name) \(own.fullText)") + ", n = \(after.n)."
+        return (primaryMeasure == nil && isAgreement != true ? "\(own.fullText) of its answers are right" : "\(own.name) \(own.fullText)")
+            + ", n = \(after.n)."
     }
 
     private func cells(of score: Score) -> [Markup] {
@@ -272,9 +276,9 @@ extension ImprovementResult {
     @MarkupBuilder private var partSections: Markup {
         if !parts.isEmpty {
             let unit = kind == "objects" ? "field" : kind == "entities" ? "type" : kind == "passages" ? "kind of question" : "label"
-            HTMLReport.section("Accuracy by \(unit)", note: "The lowest first.") {
+            HTMLReport.section("\(isAgreement == true ? "Agreement" : "Accuracy") by \(unit)", note: "The lowest first.") {
                 HTMLReport.table(
-                    [.text("\(unit)"), .figures("accuracy"), .figures("right"), .figures("rows")],
+                    [.text("\(unit)"), .figures("\(accuracyName)"), .figures("right"), .figures("rows")],
                     rows: parts.map { ["\($0.name)", "\(Figures.percent(Double($0.right) / Double($0.n)))", "\($0.right)", "\($0.n)"] })
             }
         }

@@ -10,7 +10,12 @@ extension ImprovementResult {
     var startName: String { from != nil ? "earlier result" : stages.isEmpty && winner != nil ? before.name : "base model" }
 
     /// A score by the measure that carries the claim.
-    func primary(_ score: Score) -> MeasuredValue { score.measures?.first { $0.key == primaryMeasure } ?? score.accuracyAsMeasure }
+    func primary(_ score: Score) -> MeasuredValue {
+        score.measures?.first { $0.key == primaryMeasure } ?? score.accuracy(named: accuracyName)
+    }
+
+    /// The name of the share of answers that equal the given ones.
+    var accuracyName: String { isAgreement == true ? "agreement" : "accuracy" }
 
     /// Whether the test shows a score to be ahead of the improved model; the interval is too narrow if only a few rows differ.
     func beatsImprovedModel(_ score: Score) -> Bool {
@@ -40,7 +45,7 @@ extension ImprovementResult {
                 ? "Unchanged: the earlier result is ahead on the held-out rows" : "Unchanged: no stage was kept"
         }
         let measured = primary(before)
-        let measure = primaryMeasure == nil ? "" : " in \(measured.name)"
+        let measure = primaryMeasure == nil && isAgreement != true ? "" : " in \(measured.name)"
         let gain = measured.difference?.value ?? 0
         if let p = measured.pValue, p < Self.level {
             return "\(gain > 0 ? "Better" : "Worse") than the \(startName)\(measure) on rows it had never seen"
@@ -82,9 +87,9 @@ extension ImprovementResult {
 
 extension ImprovementResult.Score {
     /// The accuracy in the form of the other measures.
-    var accuracyAsMeasure: MeasuredValue {
+    func accuracy(named name: String) -> MeasuredValue {
         var measured = MeasuredValue(
-            key: "accuracy", name: "accuracy", text: Figures.percent(accuracy.value), value: accuracy, difference: difference,
+            key: "accuracy", name: name, text: Figures.percent(accuracy.value), value: accuracy, difference: difference,
             pValue: pValue)
         measured.intervalText = Figures.interval(accuracy)
         measured.differenceText = difference.map { "\(Figures.signed($0.value)) \(Figures.interval($0))" }

@@ -46,7 +46,7 @@ extension ImprovementResult {
         let start: Double = first.measured?.before ?? first.before
         let points: [(value: Double, isKept: Bool)] = [(start, true)] + own.map { ($0.measured?.after ?? $0.after, $0.isPromoted) }
         let rounds = points.map { RoundsPlot.Round(value: $0.value, text: Figures.percent($0.value), isKept: $0.isKept) }
-        return RoundsPlot(rounds: rounds, measure: first.measured == nil ? "accuracy" : primary(after).name, n: own.map(\.n).min() ?? 0)
+        return RoundsPlot(rounds: rounds, measure: first.measured == nil ? accuracyName : primary(after).name, n: own.map(\.n).min() ?? 0)
     }
 }
 

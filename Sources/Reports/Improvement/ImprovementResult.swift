@@ -270,6 +270,10 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var selfTeaching: SelfTeaching?
     /// The frequency penalty with which the improved model writes greedy responses; nil for none.
     public var frequencyPenalty: Double?
+    /// The threshold for sure answers; nil without `--sure`.
+    public var sure: Sure?
+    /// True if the given answers are a model's, from a log, so that every accuracy is the agreement with that model.
+    public var isAgreement: Bool?
 
     /// A part of the test rows of a continued improvement.
     public struct Group: Sendable, Hashable, Codable {

@@ -24,7 +24,7 @@ public struct UseStore: Sendable {
 
     /// The number of answers without feedback that are kept; older ones are deleted.
     static let mostUnjudged = 100_000
-    static let fileName = "use.sqlite"
+    package static let fileName = "use.sqlite"
 
     /// Opens the records of the store in an existing folder, and creates them if there are none; only their owner may read them.
     ///
@@ -97,6 +97,11 @@ extension UseStore {
     /// The answer of this id; nil if there is none.
     public func answer(_ id: RecordedAnswer.ID) throws(StoreError) -> RecordedAnswer? {
         try read("find an answer") { try $0.db.row("SELECT * FROM answer WHERE id = ?", [id]).map($0.answer(in:)) }
+    }
+
+    /// The answers that are not known to be wrong, the oldest first.
+    package func unrefutedAnswers() throws(StoreError) -> [RecordedAnswer] {
+        try read("read the answers") { try $0.db.rows("SELECT * FROM answer WHERE is_right IS NOT 0 ORDER BY key").map($0.answer(in:)) }
     }
 
     /// Stores a user's feedback on a response, replacing that user's earlier feedback on it; a thumbs-down leaves a correction.

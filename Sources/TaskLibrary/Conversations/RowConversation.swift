@@ -281,7 +281,7 @@ extension RowConversation {
 }
 
 extension JSONNode {
-    fileprivate var isList: Bool { if case .array = self { true } else { false } }
+    var isList: Bool { if case .array = self { true } else { false } }
 
     /// The two turns of a pair of a question and its answer; nil for any other value.
     fileprivate var exchange: [ConversationTurn]? {

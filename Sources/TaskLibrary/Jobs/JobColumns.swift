@@ -21,6 +21,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     ///
     /// It becomes the system turn, so it is not repeated in the prompt.
     package var system: String?
+    /// The constant text of logged requests; nil unless the model has learned a log.
+    package var template: RequestTemplate?
     /// True if prompts are read as `run` reads a task file: as they are, and without `system` if their column is named.
     package var isTaskFile: Bool?
     /// True for a run of a release before conversations, whose model saw no history or tools, and templated text unchanged.
@@ -127,6 +129,10 @@ struct JobFields {
 extension JobColumns {
     /// The conversation that a model is asked for a row, in training and in `apply` alike; nil if the row's prompt is empty or absent.
     package func conversation(in members: [String: JSONNode], kind: JobKind) throws(TaskFileFault) -> AskedConversation? {
+        if template != nil, case let calls = LogRecord.all(in: members), let request = calls.first?.request {
+            // A row with several calls, with one of another job, or with one that is no conversation has no prompt for this model.
+            return calls.count == 1 ? (try? LoggedCall.conversation(in: request)).flatMap(question(inLogged:)) : nil
+        }
         let row = JobFields(members)
         guard var conversation = try question(in: row)?.conversation else { return nil }
         if kind == .choices, let choices = try TaskRow.choices(in: row.members, fields: RowFields(), verifier: AnswerVerifier(.choice)) {
@@ -134,7 +140,7 @@ extension JobColumns {
         } else if kind == .programs && Self.hasTests(row) {
             conversation.question = try ProgramRow(row.members).question(conversation.question)
         }
-        return conversation.asked
+        return template?.filling(of: conversation.asked) ?? conversation.asked
     }
 
     /// A row's conversation, without choices, tests or the shared system message, and the field that holds it.

@@ -7,7 +7,7 @@ package struct JobReader {
     /// A file's name, as messages show it, and its content.
     package typealias File = (name: String, bytes: [UInt8])
     /// A row of a file with its fields.
-    typealias SourceRow = (source: RowFile.Row, fields: JobFields)
+    typealias SourceRow = ParsedFile.Row
 
     /// The circumstances of a reading, beyond the files and their columns.
     package struct Options: Sendable {
@@ -23,6 +23,10 @@ package struct JobReader {
         package var isTestOnly = false
         /// The time limit of the whole work, of which reading a file takes about an eighth at most; nil for none.
         package var seconds: Double?
+        /// The job to take from a log, by its place in the order of size, from 1; nil for the largest.
+        package var loggedJob: Int?
+        /// Whether the requests of a log lose their constant text, since weights are trained on them.
+        package var removesTemplate = false
         /// Whether the rows become goals of a harness, and are split again then.
         var areGoals = false
 
@@ -60,7 +64,16 @@ package struct JobReader {
     ) async throws {
         self.options = options
         let kind = kind ?? options.learned?.kind
-        let main = try ParsedFile(file, fields: fields, seconds: options.seconds)
+        var calls = CallLog.Choice(
+            job: options.loggedJob, template: options.learned?.columns.template,
+            removesTemplate: options.removesTemplate && options.learned == nil)
+        let main = try ParsedFile(file, fields: fields, seconds: options.seconds, calls: calls)
+        if options.loggedJob != nil, main.log == nil || calls.template != nil {
+            let reason = main.log == nil ? "\(file.name) is not read as a log" : "the result that is continued has its job"
+            throw JobError("--job would have no effect: \(reason); leave it out")
+        }
+        calls.template = main.log?.template ?? calls.template
+        calls.removesTemplate = false
         let name = String(file.name.split(separator: "/").last ?? "")
         let isPreferences =
             kind.map { $0 == .preferences }
@@ -90,6 +103,9 @@ package struct JobReader {
                 "\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database, or to compare them "
                     + "as text without running them, add --kind exact")
         }
+        job.header.columns.template = calls.template
+        if calls.template?.isRemoved == true { job.header.columns.system = nil }
+        job.header.isLog = main.log == nil ? nil : true
         let columns = job.header.columns
         var reader = JobRowReader(header: job.header, verifier: try verifier(job.header.kind), hasDatabase: hasDatabase)
         if kind != .exact && options.verifier == nil { reader.missing = MissingValues(in: columns, areScores: job.header.kind == .scores) }
@@ -102,7 +118,7 @@ package struct JobReader {
         if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
-            let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds)
+            let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds, calls: calls)
             let offered = withoutBadReplies(parsed, fields: fields)
             let own = try await read(offered, of: parsed, by: reader).rows
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
@@ -112,6 +128,7 @@ package struct JobReader {
             }
             tested = parsed.file.repeating(own)
             testName = candidate.name
+            job.header.isLog = parsed.log == nil ? nil : true
         }
         if let mark = columns.answerMark {
             notes.append("each text is cut at its last '\(mark.withoutOuterSpace)' into a prompt and an answer")
@@ -133,8 +150,9 @@ package struct JobReader {
         let answered = Set(rows.filter { $0.reference != nil }.map(\.line))
         let isTrained = !options.isTestOnly && !options.areGoals
         let readsColumn = isTrained && !columns.named.map(JobColumns.key).contains(SplitMarks.column)
-        let marks = SplitMarks(
+        var marks = SplitMarks(
             of: sources.filter { answered.contains($0.source.number) }, readsColumn: readsColumn, hasTestFile: tested != nil)
+        if let log = main.log, isTrained, tested == nil { marks.test(onLatestOf: rows, in: log.chronology, known: options.known) }
         notes += marks.notes
         if !marks.stated.isEmpty { job.header.columns.unread?.removeAll { JobColumns.key($0) == SplitMarks.column } }
         rows = limited(rows, in: file.name)
@@ -240,12 +258,11 @@ package struct JobReader {
         rows: [Job.Row], cut: [FirstCalls.Chat]
     ) {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
+        var reader = reader
+        // The rows of a log have lost their template already.
+        if parsed.log != nil { reader.header.columns.template = nil }
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
-        if let note = parsed.note { notes.append(note) }
-        if parsed.rows.count < parsed.file.rows.count {
-            notes.append(
-                "a random \(parsed.rows.count) of the \(parsed.file.rows.count) rows of \(name) are read; a longer --time reads more")
-        }
+        notes += parsed.notes
         let reading = try reader.reading(of: parsed.file, first: sources.map(\.fields))
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()

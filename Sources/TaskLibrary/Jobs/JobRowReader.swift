@@ -3,7 +3,7 @@ import Texts
 
 /// Reads one row of a job whose kind and columns are known: its prompt, the verifier's reference, and the response to learn.
 struct JobRowReader {
-    let header: Job.Header
+    var header: Job.Header
     let verifier: any RowVerifier
     let hasDatabase: Bool
     /// Whether an empty cell marks a question as unanswerable, since the file has no lists that could be empty.

@@ -2,10 +2,16 @@ import Autodidact
 import Randomness
 import Texts
 
-/// The rows of a file with their fields.
+/// The rows of a file with their fields; of a log, the calls of one job.
 struct ParsedFile {
-    let file: RowFile
-    private(set) var rows: [(source: RowFile.Row, fields: JobFields)] = []
+    typealias Row = (source: RowFile.Row, fields: JobFields)
+
+    private(set) var file: RowFile
+    private(set) var rows: [Row] = []
+    /// Nil unless the file is the log of a model's use.
+    private(set) var log: CallLog?
+    /// Remarks for the user.
+    private(set) var notes: [String] = []
 
     /// The rows and the bytes that are parsed for each second of a time limit; a slow core parses about eight times as many.
     private static let rowsPerSecond = 1_000.0
@@ -13,28 +19,55 @@ struct ParsedFile {
     /// Shorter time limits count as this one, so that small files are always read whole.
     private static let leastSeconds = 20.0
 
-    /// - Parameter seconds: The time limit; of a file that is too large for it, a random part is parsed.
-    /// - Throws: `TaskFileError` for the first row that is not well-formed.
-    init(_ content: JobReader.File, fields: RowFields, seconds: Double?) throws(TaskFileError) {
+    /// - Parameters:
+    ///   - seconds: The time limit; of a file that is too large for it, a random part is parsed.
+    ///   - calls: The calls to take if the file is a log; it is read as any other file if the user has named its columns.
+    /// - Throws: `TaskFileError` for the first row that is not well-formed; `JobError` for a log that cannot be learned.
+    init(_ content: JobReader.File, fields: RowFields, seconds: Double?, calls: CallLog.Choice) throws {
         let named = [fields.prompt, fields.answer].compactMap(\.self).flatMap { $0.lowercased().split(separator: ",").map(String.init) }
         let columns = ColumnNames(whole: JobColumns.usualNames.union(named), infersNames: true)
         file = try RowFile(content.bytes, named: content.name, columns: columns)
-        var faults = file.faults
-        for row in Self.affordable(file.rows, within: seconds) {
+        // A random part of a batch would have few requests with their results.
+        let isBatch = (try? file.rows.first?.members()).flatMap { LogRecord.all(in: $0).first?.batchID } != nil
+        let taken = Self.affordable(file.rows, within: isBatch ? nil : seconds)
+        let faults = file.faults + parse(taken)
+        let isLog = named.isEmpty && CallLog.isLog(rows)
+        if let first = faults.min(by: { $0.line < $1.line }) {
+            // The last line of a log may be half written.
+            guard isLog, TaskRows.mayOmit(faults.count, besides: rows.count) else {
+                throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
+            }
+            let place = file.unit.place(first.line, in: file.name)
+            notes.append("\(counted(faults.count, "row")) left out that cannot be read (\(place): \(first.fault))")
+        }
+        if let names = file.inferredNames {
+            notes.append(
+                "\(file.name) has no header, so its columns are called \(JobColumns.listed(names)); if that is wrong, name them in a "
+                    + "first line")
+        }
+        if taken.count < file.rows.count {
+            notes.append("a random \(taken.count) of the \(file.rows.count) rows of \(file.name) are read; a longer --time reads more")
+        }
+        guard isLog else { return }
+        let log = try CallLog(rows, of: file, choice: calls)
+        self.log = log
+        file = log.file
+        notes += log.notes
+        if let first = parse(file.rows).first {
+            throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: 0)
+        }
+    }
+
+    /// Makes these the rows, and returns the faults of those that are not well-formed.
+    private mutating func parse(_ taken: [RowFile.Row]) -> [(line: Int, fault: TaskFileFault)] {
+        var faults: [(line: Int, fault: TaskFileFault)] = []
+        rows = []
+        for row in taken {
             do { rows.append((row, JobFields(try row.members()))) } catch {
                 faults.append(error.placed(in: row, unit: file.unit))
             }
         }
-        if let first = faults.min(by: { $0.line < $1.line }) {
-            throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
-        }
-    }
-
-    /// A remark on the names of a table without a header; nil for any other file.
-    var note: String? {
-        file.inferredNames.map { names in
-            "\(file.name) has no header, so its columns are called \(JobColumns.listed(names)); if that is wrong, name them in a first line"
-        }
+        return faults
     }
 
     private static func affordable(_ rows: [RowFile.Row], within seconds: Double?) -> [RowFile.Row] {

@@ -22,6 +22,18 @@ struct SplitMarks {
     /// No marks.
     init() {}
 
+    /// Gives the latest prompts of a log to the test, since later requests are what the model will get.
+    ///
+    /// A prompt is as old as its first call, and those that the model knows keep their splits.
+    /// - Parameter chronology: The lines of the rows, the oldest first.
+    mutating func test(onLatestOf rows: [Job.Row], in chronology: [Int], known: KnownRows) {
+        let twins = Dictionary(rows.filter { $0.reference != nil }.map { ($0.line, $0.twin) }) { first, _ in first }
+        let new = chronology.filter { line in twins[line].map { known.split(ofTwin: $0) == nil } == true }.uniqued { twins[$0] }
+        let count = min(JobSplits.sizes(of: new.count).sealed, new.count / 5)
+        for line in new.suffix(count) { stated[line] = .sealed }
+        if count > 0 { notes.append("the latest \(counted(count, "different prompt")) are the test") }
+    }
+
     /// Reads the marks of rows with an answer.
     init(of rows: [JobReader.SourceRow], readsColumn: Bool, hasTestFile: Bool) {
         var values: [Int: String] = [:]

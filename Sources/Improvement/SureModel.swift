@@ -1,0 +1,58 @@
+package import Autodidact
+package import Composition
+import Predictors
+import Remote
+import RunStore
+import TaskLibrary
+import Texts
+
+/// The winner of an improvement with a certified threshold, which answers as `apply` does and says when it is sure.
+package struct SureModel: Sendable {
+    /// The predictor's name, or `language model`.
+    package let name: String
+    package let card: JobCard
+    /// The share of the sure answers that is certified to be right.
+    package let accuracy: Double
+    private let rule: SureRule
+    private let answering: @Sendable ([AskedConversation?]) async throws -> [RowAnswer?]
+
+    /// Opens an improvement, its run or its export.
+    ///
+    /// - Throws: `BadInput` if it has no certified threshold.
+    package init(named result: String, host: ProgramHost) async throws {
+        let environment = host.environment
+        func certified(_ rule: SureRule?) throws(BadInput) -> SureRule {
+            guard let rule else {
+                throw BadInput("--fallback: '\(result.shown)' does not know when it is sure; improve it with an option such as --sure 95%")
+            }
+            guard rule.threshold != nil else {
+                throw BadInput("--fallback: '\(result.shown)' is sure of no answer; 'autodidact report' says why, so improve it again")
+            }
+            return rule
+        }
+        if let winner = try environment.winner(named: result, prefersRuns: true) {
+            rule = try certified(winner.card.predictorSure)
+            let predictor = try winner.predictor(cores: environment.cores)
+            name = predictor.name
+            card = winner.card
+            answering = { try await predictor.rowAnswers(to: $0) }
+        } else {
+            let source = try await AnswerSource(named: result, environment: environment)
+            rule = try certified(source.card?.sure)
+            guard let card = source.card else { preconditionFailure("a rule comes from a card") }
+            let policy = try await MeasuredPolicy(source.model, ResolvedModel.Options(), settings: BackendSettings(), host: host).policy
+            let answerer = try await Answerer(source, policy: policy, solver: nil, scoresLabels: false, host: host)
+            name = "language model"
+            self.card = card
+            answering = { try await answerer.answers(to: $0) }
+        }
+        accuracy = rule.accuracy
+    }
+
+    /// The answer to each question; that to a question which is too long for the model is empty, and not sure.
+    package func answers(to questions: [AskedConversation]) async throws -> [(response: String, confidence: Double?, isSure: Bool)] {
+        zip(questions, try await answering(questions)).map { question, answer in
+            (answer?.response ?? "", answer?.confidence, answer.map { rule.isSure(of: $0, to: question) } ?? false)
+        }
+    }
+}

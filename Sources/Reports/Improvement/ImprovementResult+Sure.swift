@@ -1,0 +1,50 @@
+package import Autodidact
+import Texts
+
+extension ImprovementResult {
+    /// The outcome of `--sure`: a threshold above which answers are right at least so often, with 95 % confidence.
+    public struct Sure: Sendable, Hashable, Codable {
+        /// The share of the sure answers that was asked to be right.
+        public let accuracy: Double
+        /// Whether a threshold was certified; if not, no answer is sure.
+        public let isCertified: Bool
+        /// The test rows that pass the threshold; without one, the most confident rows, which came closest.
+        public let passed: Tally
+        /// All test rows that were answered.
+        public let n: Int
+        /// The further test rows that would probably certify a threshold; nil if one is certified, or if no number would.
+        public let rowsLacking: Int?
+
+        package init(_ outcome: LearnThenTest.Outcome, accuracy: Double, n: Int) {
+            self.accuracy = accuracy
+            self.n = n
+            switch outcome {
+            case .certified(let selection), .tooFewRows(let selection, _), .tooManyErrors(let selection):
+                passed = Tally(right: selection.right, n: selection.count)
+            }
+            isCertified = if case .certified = outcome { true } else { false }
+            rowsLacking = if case .tooFewRows(_, let lacking) = outcome { lacking } else { nil }
+        }
+    }
+
+    /// The sentences on `--sure`; nil without it.
+    var sureVerdict: String? {
+        guard let sure else { return nil }
+        let are = isAgreement == true ? "agree with the log" : "are right"
+        let promised = Figures.percent(sure.accuracy)
+        let seen = Figures.percent(Double(sure.passed.right) / Double(max(1, sure.passed.n)))
+        if sure.isCertified {
+            return
+                "It is sure of \(Figures.percent(Double(sure.passed.n) / Double(sure.n))) of the test rows, and \(seen) of those \(are). "
+                + "With 95 % confidence, at least \(promised) of its sure answers to such rows \(are)."
+        }
+        if sure.passed.n == 0 { return "No answer counts as sure: each test row is unlike the training rows, or its response was cut off." }
+        let evidence = "of its \(sure.passed.n) most confident test answers, \(seen) \(are)"
+        if let lacking = sure.rowsLacking {
+            return "No answer counts as sure: \(evidence), which is too little evidence for \(promised). Add about "
+                + "\(counted(lacking, "test row")) with --test, or ask for less."
+        }
+        return "No answer counts as sure: even \(evidence), so more test rows would not show \(promised). Some given answers may be "
+            + "wrong; correct them, train for longer, or ask for less."
+    }
+}

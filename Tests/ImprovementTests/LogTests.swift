@@ -1,0 +1,217 @@
+import Autodidact
+import Composition
+import Foundation
+import Reports
+import RunStore
+import Testing
+import Texts
+
+@testable import Improvement
+@testable import TaskLibrary
+
+@Suite("Logs of a model's use as rows")
+struct LogTests {
+    private static let system = #"You sort mail. Name the weather.\nUse one word."#
+    private static let count = 200
+
+    private static func text(_ index: Int) -> String { (index % 2 == 0 ? "snow on day " : "heat on day ") + "\(index * 67 % 1_009)" }
+    private static func label(_ index: Int) -> String { index % 2 == 0 ? "cold" : "warm" }
+    private static func question(_ index: Int) -> String { #"Mail: <m>\#(text(index))</m>\nWeather:"# }
+
+    private static func messages(_ index: Int, system: String = system) -> String {
+        #"[{"role": "system", "content": "\#(system)"}, {"role": "user", "content": "\#(question(index))"}]"#
+    }
+
+    private static func completion(_ index: Int, finish: String = "stop") -> String {
+        #"{"choices": [{"finish_reason": "\#(finish)", "message": {"role": "assistant", "content": "\#(label(index))", "refusal": null}}]}"#
+    }
+
+    private static func pair(_ index: Int, system: String = system, response: String? = nil) -> String {
+        #"{"request": {"model": "m", "messages": \#(messages(index, system: system))}, "response": \#(response ?? completion(index))}"#
+    }
+
+    private static func quoted(_ json: String) -> String { JSONNode.string(json).text }
+
+    private static func span(_ index: Int) -> String {
+        func attribute(_ name: String, _ json: String) -> String {
+            #"{"key": "gen_ai.\#(name)", "value": {"stringValue": \#(quoted(json))}}"#
+        }
+        func parts(_ text: String) -> String { #"[{"type": "text", "content": "\#(text)"}]"# }
+        let attributes = [
+            attribute("system_instructions", parts(system)),
+            attribute("input.messages", #"[{"role": "user", "parts": \#(parts(question(index)))}]"#),
+            attribute("output.messages", #"[{"role": "assistant", "parts": \#(parts(label(index))), "finish_reason": "stop"}]"#),
+        ]
+        return #"{"startTimeUnixNano": "\#(1_000 + index)000000000", "attributes": [\#(attributes.joined(separator: ","))]}"#
+    }
+
+    /// The lines of a log; those that have times are written newest first.
+    private static func lines(in format: String) -> [String] {
+        let indices = Array(0..<count)
+        switch format {
+        case "responses":
+            return indices.map { index in
+                let item = #"{"type": "message", "role": "assistant", "content": [{"type": "output_text", "text": "\#(label(index))"}]}"#
+                return #"{"request": {"model": "m", "instructions": "\#(system)", "input": "\#(question(index))"}, "#
+                    + #""response": {"object": "response", "status": "completed", "output": [{"type": "reasoning"}, \#(item)]}}"#
+            }
+        case "batch":
+            return indices.map { #"{"custom_id": "r\#($0)", "method": "POST", "body": {"model": "m", "messages": \#(messages($0))}}"# }
+                + indices.reversed().map { #"{"custom_id": "r\#($0)", "response": {"status_code": 200, "body": \#(completion($0))}}"# }
+        case "LiteLLM":
+            return indices.reversed().map {
+                #"{"call_type": "acompletion", "startTime": \#($0).5, "messages": \#(messages($0)), "response": \#(completion($0))}"#
+            }
+        case "Langfuse":
+            return indices.reversed().map { index in
+                let output = quoted(#"{"role": "assistant", "content": "\#(label(index))"}"#)
+                return
+                    #"{"type": "GENERATION", "trace_id": "t", "start_time": "2026-05-29 13:\#(10 + index / 10):1\#(index % 10).963000", "#
+                    + #""input": \#(quoted(messages(index))), "output": \#(output)}"#
+            }
+        case "OpenTelemetry":
+            return stride(from: count - 50, through: 0, by: -50).map { first in
+                #"{"resourceSpans": [{"scopeSpans": [{"spans": [\#((first..<first + 50).map(span).joined(separator: ","))]}]}]}"#
+            }
+        default: return indices.map { pair($0) }
+        }
+    }
+
+    @Test(
+        "each format gives the same rows without their template, and the latest are the test",
+        arguments: ["pairs", "responses", "batch", "LiteLLM", "Langfuse", "OpenTelemetry"])
+    func formats(format: String) async throws {
+        let job = try await Scratch().job("log.jsonl", Self.lines(in: format)).job
+        #expect(job.header.kind == .labels && job.header.isLog == true)
+        let expected = (0..<Self.count).map { "\(Self.text($0)) \(Self.label($0))" }
+        #expect(job.rows.map { "\($0.prompt) \($0.response ?? "")" }.sorted() == expected.sorted())
+        #expect(Set(job.answered(.sealed).map(\.prompt)) == Set((160..<Self.count).map(Self.text)))
+    }
+
+    @Test("failures, cut and withheld answers, other bodies and a half-written line are left out, each with its first line")
+    func flaws() async throws {
+        let responses = [
+            #"{"error": {"message": "busy"}}"#, Self.completion(0, finish: "length"), Self.completion(0, finish: "content_filter"),
+            #""redacted-by-litellm""#, #"{"model": "e", "data": [], "usage": {}}"#,
+        ]
+        let flawed = responses.enumerated().map { Self.pair(900 + $0, response: $1) }
+        let prepared = try await Scratch().job("log.jsonl", flawed + Self.lines(in: "pairs") + [#"{"request": {"mess"#])
+        #expect(prepared.job.rows.count == Self.count)
+        let notes = prepared.notes.joined(separator: "\n")
+        for (line, flaw) in LoggedCall.Flaw.allCases.enumerated() {
+            #expect(notes.contains(try Regex("1 \(flaw.rawValue) \\(first \\S+:\(line + 1)\\)")), "\(notes)")
+        }
+        #expect(notes.contains("1 row left out that cannot be read"))
+    }
+
+    @Test("the largest job is read unless another is named, and a date or retrieved text makes no job")
+    func jobs() async throws {
+        let scratch = try Scratch()
+        let main = (0..<Self.count).map { Self.pair($0, system: Self.system + #"\nToday is 2026-05-29.\nFact number \#($0 % 40)."#) }
+        let lines = (300..<400).map { Self.pair($0, system: "Translate it into French.") } + main
+        let first = try await scratch.job("log.jsonl", lines)
+        #expect(first.job.rows.count == Self.count && first.notes.contains { $0.hasPrefix("the log has 2 jobs (1: 200 calls") })
+        let tomorrow = ConversationTurn(.system, "You sort mail. Name the weather.\nUse one word.\nToday is 2026-05-30.")
+        let request = AskedConversation([tomorrow, ConversationTurn(.user, "Mail: <m>hail</m>\nWeather:")])
+        #expect(first.job.header.question(in: request, instruction: "")?.transcript == "Today is 2026-05-30.\n\nhail")
+        let second = try await scratch.job("log.jsonl", lines) { $0.job = 2 }
+        #expect(second.job.rows.count == 100 && second.job.header.question(in: request, instruction: "") == nil)
+        #expect(await refusal { _ = try await scratch.job("log.jsonl", lines) { $0.job = 3 } }.contains("has 2 jobs"))
+    }
+
+    @Test("instructions in the users' messages tell jobs apart, and greetings do not")
+    func openings() {
+        func sizes(_ openings: [String]) -> [Int] {
+            LoggedJobs.groups(of: (0..<90).map { AskedConversation([ConversationTurn(.user, openings[$0 % 3] + "text \($0)")]) }).map(
+                \.count)
+        }
+        #expect(sizes(["Classify: ", "Classify: ", "Summarise: "]) == [60, 30])
+        #expect(sizes(["Dear Customer Support Team,\n", "Subject: ", ""]) == [90])
+    }
+
+    @Test("frequent prompts of a log are learned, although they recur among the latest calls")
+    func repetitions() async throws {
+        let lines = (0..<1_000).map { #"{"id": \#($0), "# + Self.pair($0 % Self.count).dropFirst() }
+        #expect(try await Scratch().job("log.jsonl", lines).job.answered(.sealed).count == 40)
+    }
+
+    @Test("a folder with both files of a batch is read, and one of them alone is refused with the remedy")
+    func batchFolder() async throws {
+        let scratch = try Scratch()
+        let lines = Self.lines(in: "batch")
+        let message = await refusal { _ = try await scratch.job("in.jsonl", Array(lines.prefix(Self.count))) }
+        #expect(message.contains("only the requests of a batch"))
+        let prepared = try await scratch.job("out.jsonl", Array(lines.suffix(Self.count))) { $0.file = scratch.folder.path }
+        #expect(prepared.job.rows.count == Self.count)
+    }
+
+    @Test("a server's journal is a log")
+    func journal() async throws {
+        let scratch = try Scratch()
+        let answers = (0..<Self.count).map { index in
+            RecordedAnswer(
+                id: "a\(index)", time: Double(index), user: "", question: "Name the weather.\n\n" + Self.text(index),
+                responses: [Self.label(index)], weights: "")
+        }
+        try UseStore(folder: try scratch.store().folder).add(answers)
+        let job = try await scratch.job("unused", []) { $0.file = scratch.path("store/use.sqlite") }.job
+        #expect(job.header.labels == ["cold", "warm"] && Set(job.rows.map(\.prompt)) == Set((0..<Self.count).map(Self.text)))
+    }
+
+    @Test(
+        "ordinary rows with the names of a log's fields are no log",
+        arguments: [
+            #""request": "TEXT", "response": "LABEL""#, #""custom_id": "1", "error": "none", "text": "TEXT", "label": "LABEL""#,
+            #""call_type": "billing", "messages": [{"role": "user", "content": "TEXT"}], "label": "LABEL""#,
+        ])
+    func ordinary(members: String) async throws {
+        let lines = (0..<Self.count).map {
+            "{" + members.replacing("TEXT", with: Self.text($0)).replacing("LABEL", with: Self.label($0)) + "}"
+        }
+        let job = try await Scratch().job("rows.jsonl", lines).job
+        #expect(job.header.isLog == nil && job.rows.count == Self.count)
+    }
+
+    @Test("--sure on a log reports agreement, and marks new rows of the job as sure, also after an export")
+    func sure() async throws {
+        let scratch = try Scratch()
+        let store = try scratch.store()
+        let environment = NoteLog().environment()
+        var request = ImprovementRequest(file: try scratch.write("log.jsonl", Self.lines(in: "pairs")), seconds: 600)
+        request.by = .encoder
+        request.embeddings = "words"
+        request.sure = 0.9
+        let result = try await request.run(in: store, environment: environment)
+        #expect(result.sure?.isCertified == true && result.sure?.n == 40 && result.isAgreement == true)
+        #expect(!result.text().lowercased().contains("accuracy") && result.text().contains("at least 90.0 % of its sure answers"))
+
+        var export = ExportRequest(run: "last")
+        export.model = scratch.path("better")
+        _ = try await export.run(in: store, environment: environment)
+        let usual = Self.pair(1).replacing(Self.text(1), with: "heat on day")
+        let novel = Self.pair(1).replacing(Self.text(1), with: "please cancel my heat pump order")
+        let file = try scratch.write("new.jsonl", [usual, novel, Self.pair(501, system: "Translate it.")])
+        for (model, output) in [("last", "a.jsonl"), (scratch.path("better"), "b.jsonl")] {
+            _ = try await ApplyRequest(run: model, file: file, output: scratch.path(output)).run(in: store, environment: environment)
+            let rows = try scratch.text(output).split(separator: "\n").map { try JSONNode.read(String($0)) }
+            #expect(rows.map { $0[["sure"]] } == [.bool(true), .bool(false), .bool(false)])
+        }
+
+        request.sure = 0.99
+        let lacking = try await request.run(in: store, environment: environment)
+        #expect(lacking.sure?.isCertified == false && (259...400).contains(lacking.sure?.rowsLacking ?? 0))
+    }
+
+    @Test("--sure takes a share in any usual spelling, and refuses jobs whose answers are not right or wrong")
+    func sureOption() async throws {
+        #expect(["97%", "97 %", "97", "0.97", "0,97"].allSatisfy { ImprovementRequest.share(in: $0) == 0.97 })
+        #expect(ImprovementRequest.share(in: "high") == nil)
+        let message = await refusal {
+            _ = try await Scratch().job("rows.csv", ["text,score"] + (0..<100).map { "row \($0),\($0 % 7).5" }) {
+                $0.kind = .scores
+                $0.sure = 0.9
+            }
+        }
+        #expect(message.hasPrefix("--sure: scores"))
+    }
+}

@@ -1,0 +1,95 @@
+import Autodidact
+import Composition
+import Improvement
+import Learning
+import Reports
+import RunStore
+import Serving
+import Testing
+import Texts
+
+@Suite("A local model in front of an API")
+struct FallbackTests {
+    private static let chat = "POST /v1/chat/completions"
+    private static let system = "Name the weather."
+
+    /// Learns a log in which the API says cold to snow and warm to heat.
+    private static func improve(in upstream: Upstream, sure: Double?) async throws {
+        let lines = (0..<300).map { index -> String in
+            let (text, label) = index % 2 == 0 ? ("snow", "cold") : ("heat", "warm")
+            let messages =
+                #"[{"role": "system", "content": "\#(system)"}, {"role": "user", "content": "Mail: \#(text) on day \#(index * 67 % 1_009)"}]"#
+            return #"{"request": {"messages": \#(messages)}, "response": "\#(label)"}"# + "\n"
+        }
+        var request = ImprovementRequest(file: try upstream.file("log.jsonl", lines.joined()), seconds: 600)
+        request.by = .encoder
+        request.embeddings = "words"
+        request.sure = sure
+        _ = try await request.run(in: try upstream.store, environment: RunEnvironment())
+    }
+
+    /// The author of the answer to a question, and its text.
+    private static func ask(_ server: RunningServer, _ question: String, system: String = system, _ more: String = "") async throws
+        -> String
+    {
+        let answer = try await server.json(chat, server.chat(question, system: system, more))
+        guard case .string(let author)? = answer[["answered_by"]], case .array(let choices)? = answer[["choices"]],
+            case .string(let text)? = choices.first?[["message", "content"]]
+        else { return answer.text }
+        return "\(author): \(text)"
+    }
+
+    @Test("sure requests are answered locally, all others by the API, and everything once the audits disagree")
+    func cascade() async throws {
+        try await Upstream.serving { upstream, model in
+            try await Self.improve(in: upstream, sure: 0.9)
+            try await upstream.serve("last", { $0.fallback = model }) { server in
+                #expect(server.model == "shop-model" && server.sure == 0.9)
+                upstream.reply(Upstream.completion(#""content": "Cold.""#))
+                var answers: [String] = []
+                for _ in 0..<40 { answers.append(try await Self.ask(server, "Mail: snow on day")) }
+                #expect(answers.count { $0 == "local: cold" } >= 25 && Set(answers).isSubset(of: ["local: cold", "fallback: Cold."]))
+                #expect(try await Self.ask(server, "Mail: please cancel my order") == "fallback: Cold.")
+                #expect(try await Self.ask(server, "Mail: snow on day", system: "Translate it.") == "fallback: Cold.")
+                #expect(try await Self.ask(server, "Mail: snow on day", #", "logit_bias": {"5": 1}"#) == "fallback: Cold.")
+                #expect(upstream.requests.last?.text.contains("Mail: snow on day") == true)
+                let metrics = try await server.exchange("GET /metrics", "")
+                for line in [#"{route="other_job"} 2"#, #"{route="unsure"} 1"#, #"{agreed="false"} 0"#, "promise_holds 1"] {
+                    #expect(metrics.contains(line), "\(metrics)")
+                }
+
+                upstream.reply(Upstream.completion(#""content": "warm""#))
+                for _ in 0..<3_000 where !upstream.log.contains("less often than promised") {
+                    _ = try await Self.ask(server, "Mail: snow on day")
+                }
+                for _ in 0..<10 { #expect(try await Self.ask(server, "Mail: snow on day") == "fallback: warm") }
+                #expect(try await server.exchange("GET /metrics", "").contains("promise_holds 0"))
+            }
+        }
+    }
+
+    @Test("without a fallback, the model answers requests that still have the log's template")
+    func template() async throws {
+        try await Upstream.serving { upstream, _ in
+            try await Self.improve(in: upstream, sure: nil)
+            let request = ServeRequest(.run("last"), address: ListenAddress(host: "127.0.0.1", port: 0))
+            try await request.run(in: try upstream.store) { server in
+                let full = try await server.json(Self.chat, server.chat("Mail: heat on day 9", system: Self.system))
+                #expect(try await server.json(Self.chat, server.chat("heat on day 9"))[["choices"]] == full[["choices"]])
+            }
+        }
+    }
+
+    @Test("a result without a certified threshold is refused before the API is asked")
+    func refused() async throws {
+        try await Upstream.serving { upstream, model in
+            func message(_ change: (inout ServeRequest) -> Void) async -> String {
+                await #expect(throws: BadInput.self) { try await upstream.serve("last", change) { $0.model } }?.description ?? ""
+            }
+            try await Self.improve(in: upstream, sure: nil)
+            #expect(await message { $0.fallback = model }.contains("--sure"))
+            #expect(await message { $0.fallback = "seedling" }.contains("openai+URL#MODEL"))
+            #expect(upstream.requests.isEmpty)
+        }
+    }
+}
