@@ -23,7 +23,7 @@ package struct SureModel: Sendable {
         let environment = host.environment
         func certified(_ rule: SureRule?) throws(BadInput) -> SureRule {
             guard let rule else {
-                throw BadInput("--fallback: '\(result.shown)' does not know when it is sure; improve it with an option such as --sure 95%")
+                throw BadInput("--fallback: '\(result.shown)' has no threshold for sure answers; name the result of 'improve --sure 95%'")
             }
             guard rule.threshold != nil else {
                 throw BadInput("--fallback: '\(result.shown)' is sure of no answer; 'autodidact report' says why, so improve it again")

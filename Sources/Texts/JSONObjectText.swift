@@ -11,7 +11,7 @@ package struct JSONObjectText: Sendable {
         members = parts.map { ($0.name ?? "", $0.text) }
     }
 
-    /// The source text of a member; nil if it is absent or null. Setting nil removes the member.
+    /// The source text of a member; nil if it is absent or null, and setting nil removes it.
     package subscript(name: String) -> String? {
         get { members.first { $0.name == name && $0.text != "null" }?.text }
         set {

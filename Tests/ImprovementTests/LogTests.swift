@@ -91,7 +91,7 @@ struct LogTests {
     @Test("failures, cut and withheld answers, other bodies and a half-written line are left out, each with its first line")
     func flaws() async throws {
         let responses = [
-            #"{"error": {"message": "busy"}}"#, Self.completion(0, finish: "length"), Self.completion(0, finish: "content_filter"),
+            #"{"error": {"message": "busy"}}"#, Self.completion(0, finish: "length"), Self.completion(0, finish: "RECITATION"),
             #""redacted-by-litellm""#, #"{"model": "e", "data": [], "usage": {}}"#,
         ]
         let flawed = responses.enumerated().map { Self.pair(900 + $0, response: $1) }
@@ -190,11 +190,12 @@ struct LogTests {
         _ = try await export.run(in: store, environment: environment)
         let usual = Self.pair(1).replacing(Self.text(1), with: "heat on day")
         let novel = Self.pair(1).replacing(Self.text(1), with: "please cancel my heat pump order")
-        let file = try scratch.write("new.jsonl", [usual, novel, Self.pair(501, system: "Translate it.")])
+        let chat = #"{"messages": [{"role": "system", "content": "Translate it."}, {"role": "user", "content": "heat on day"}]}"#
+        let file = try scratch.write("new.jsonl", [usual, novel, Self.pair(501, system: "Translate it."), chat])
         for (model, output) in [("last", "a.jsonl"), (scratch.path("better"), "b.jsonl")] {
             _ = try await ApplyRequest(run: model, file: file, output: scratch.path(output)).run(in: store, environment: environment)
             let rows = try scratch.text(output).split(separator: "\n").map { try JSONNode.read(String($0)) }
-            #expect(rows.map { $0[["sure"]] } == [.bool(true), .bool(false), .bool(false)])
+            #expect(rows.map { $0[["sure"]] } == [.bool(true), .bool(false), .bool(false), .bool(false)])
         }
 
         request.sure = 0.99

@@ -30,7 +30,7 @@ package struct LearnThenTest: Sendable {
         case certified(Selection)
         /// The most confident answers are right often enough, and about so many further test rows would show it.
         case tooFewRows(Selection, lacking: Int)
-        /// Even the most confident answers are not right often enough.
+        /// Even the most confident answers are not right often enough, or only barely.
         case tooManyErrors(Selection)
     }
 
@@ -65,7 +65,11 @@ package struct LearnThenTest: Sendable {
         let best = tested.max { lowerBound($0) < lowerBound($1) } ?? Selection(threshold: 1, count: 0, right: 0)
         guard Double(best.right) > accuracy * Double(best.count) else { return .tooManyErrors(best) }
         var factor = 1.25
-        while factor < 1_000, !isShown(right: Int(factor * Double(best.right)), of: Int(factor * Double(best.count))) { factor *= 1.1 }
+        while !isShown(right: Int(factor * Double(best.right)), of: Int(factor * Double(best.count))) {
+            factor *= 1.1
+            // A lead this small is the luck of having picked the best of all selections.
+            if factor > 10 && best.right < best.count { return .tooManyErrors(best) }
+        }
         return .tooFewRows(best, lacking: Int(((factor - 1) * Double(test.count)).rounded(.up)))
     }
 

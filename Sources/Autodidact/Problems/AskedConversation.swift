@@ -78,6 +78,9 @@ extension AskedConversation {
         .system: "System", .user: "User", .assistant: "Assistant", .tool: "Tool",
     ]
 
+    /// The turns without the system messages.
+    package var dialogueTurns: [ConversationTurn] { turns.filter { $0.speaker != .system } }
+
     /// The conversation, or nil if it is a single user message that plain text represents equally well.
     package var unlessPlain: AskedConversation? {
         turns.count == 1 && turns[0].speaker == .user && turns[0].name == nil && tools == nil && arguments == nil ? nil : self

@@ -46,7 +46,7 @@ package struct Inquiry: Sendable, Hashable, Codable {
 
     /// The topic to which feedback on the answer belongs.
     package var topic: Topic {
-        let dialogue = SmallTalk.dropped(from: conversation.turns.filter { $0.speaker != .system }, system: system)
+        let dialogue = SmallTalk.dropped(from: conversation.dialogueTurns, system: system)
         return Topic(
             question, for: isPrivate ? asker : Audience(application: asker.application),
             dialogue: dialogue.map(\.speaker) == [.user] ? nil : dialogue, format: format)

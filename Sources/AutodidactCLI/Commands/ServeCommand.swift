@@ -152,7 +152,7 @@ struct ServeCommand: AsyncParsableCommand {
                 ?? "conversation \(server.conversation), context \(server.context), \(server.sequences) sequences together, "
                 + "precision \(precision)"
             console.note("serving '\(server.model)' at \(server.address) (\(server.winner ?? details))")
-            if server.sure != nil { console.note("requests that it is not sure of, and a few audits, are \(details)") }
+            if server.sure != nil { console.note("requests that it is not sure of are \(details)") }
             if let names = server.adapters { console.note("adapters: \(names.joined(separator: ", "))") }
             if let notes = server.notes { console.note("prompts get \(notes)") }
             if let name = server.embeddings { console.note("embedding with '\(name)'") }

@@ -30,7 +30,9 @@ package struct JobCard: Sendable, VersionedFile {
     package private(set) var calibration: Calibration?
     /// The rule by which these weights are sure of an answer; nil unless that test had `--sure`.
     package private(set) var sure: SureRule?
-    /// The same for the predictor that won in their place.
+    /// True if that rule was certified at the precision `fastest`.
+    private var isTestedAtFastest: Bool?
+    /// The same rule for the predictor that won in their place.
     package private(set) var predictorSure: SureRule?
     /// The frequency penalty of greedy responses in that test; nil for none.
     package private(set) var frequencyPenalty: Float?
@@ -77,6 +79,7 @@ package struct JobCard: Sendable, VersionedFile {
         isTested = record?.result?.weightsHash == run.weightsHash && record?.result?.winner == nil
         calibration = isTested ? record?.calibration : nil
         sure = isTested ? record?.sure : nil
+        isTestedAtFastest = sure != nil && record?.result?.precision == "fastest" ? true : nil
         predictorSure = record?.result?.winner == nil ? nil : record?.sure
         frequencyPenalty = isTested ? record?.result?.frequencyPenalty.map { Float($0) } : try manifest.recordedFrequencyPenalty()
         let isStage = record?.result?.stages.contains { $0.runID == run.id } == true
@@ -111,11 +114,10 @@ package struct JobCard: Sendable, VersionedFile {
         return card
     }
 
-    /// The card of weights that were converted to another number format, whose sure answers no test has certified.
-    var converted: JobCard {
+    /// The card of an export; if that computes at another precision than the test did, no answer of the language model is sure.
+    func exported(changesPrecision: Bool) -> JobCard {
         var card = portable
-        card.sure = nil
-        card.predictorSure = nil
+        if changesPrecision || isTestedAtFastest == true { card.sure = nil }
         return card
     }
 

@@ -1,6 +1,5 @@
 package import Autodidact
 import Foundation
-import TaskLibrary
 
 /// The rule by which a model is sure of an answer: its probability reaches a certified threshold, and its prompt is not novel.
 package struct SureRule: Sendable, Hashable, Codable {
@@ -72,7 +71,9 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
         return unknown == own.count ? nil : Double(unknown) / Double(own.count + smoothing)
     }
 
-    /// The FNV-1a hash of each word, alone and with the word before it; all numbers are one word. Stored rules depend on this.
+    /// The FNV-1a hash of each word, alone and with the word before it; all numbers are one word.
+    ///
+    /// Stored rules depend on this.
     private static func terms(of prompt: String) -> [UInt32] {
         let words = Wording.words(of: prompt).map { $0.contains(where: \.isNumber) ? "0" : $0 }
         let pairs = zip([""] + words, words).map { $0 + " " + $1 }

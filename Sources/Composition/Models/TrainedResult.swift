@@ -55,13 +55,13 @@ package enum TrainedResult: Sendable {
     /// Writes the digests of its rows into an exported folder, with a card if there is one.
     package func describe(in folder: URL, card: JobCard?) throws {
         try RowDigests(rows: try knownRows()).save(in: folder)
-        try card?.portable.save(in: folder)
+        try card?.exported(changesPrecision: false).save(in: folder)
     }
 
     /// The same as metadata of a GGUF file.
     package func metadata(card: JobCard?) throws -> [String: String] {
         var texts = [RowDigests.metadataKey: try jsonText(RowDigests(rows: try knownRows()))]
-        texts[JobCard.metadataKey] = try card.map { try jsonText($0.converted) }
+        texts[JobCard.metadataKey] = try card.map { try jsonText($0.exported(changesPrecision: true)) }
         return texts
     }
 }

@@ -57,7 +57,7 @@ package struct JobFiles: Sendable, Codable {
     private static func isOfBatch(_ path: String) throws -> Bool {
         guard path.lowercased().hasSuffix(".jsonl"), let handle = FileHandle(forReadingAtPath: path) else { return false }
         let start = String(decoding: try handle.read(upToCount: 1 << 16) ?? Data(), as: UTF8.self)
-        return start.contains("\"custom_id\"") && (start.contains("\"body\"") || start.contains("\"error\""))
+        return start.contains("\"custom_id\"") && ["\"method\"", "\"status_code\"", "\"batch_req_"].contains(where: start.contains)
     }
 
     /// The file that a row of a split is in.

@@ -151,7 +151,7 @@ struct NoteRounds: LearningRounds {
         let own = stored.filter { $0.application != nil }.map(\.lesson)
         let system = own.last?.conversation.turns.filter { $0.speaker == .system } ?? []
         let shared = stored.filter { $0.application == nil }.map(\.lesson).map { lesson in
-            let turns = system + lesson.conversation.turns.filter { $0.speaker != .system }
+            let turns = system + lesson.conversation.dialogueTurns
             return ConversationLesson(AskedConversation(turns), answer: lesson.answer, certainty: lesson.certainty)
         }
         // Of equal questions the last counts, and as in the memory the owner's answer comes before those of users.

@@ -77,8 +77,8 @@ extension SureModel {
         let job = card.job
         guard job.verifier == nil, job.kind != .queries, job.kind != .programs else {
             throw BadInput(
-                "--fallback audits answers by comparing them with the API's, and verifier \(job.verifierName.shown) needs more than "
-                    + "two answers; use the column 'sure' of 'autodidact apply'")
+                "--fallback audits answers by comparing them with the API's, and verifier \(job.verifierName.shown) cannot "
+                    + "compare two answers by itself; use the column 'sure' of 'autodidact apply'")
         }
         let verifier = try host.verifier(of: job.kind, database: nil)
         let answers = ServedPredictor(labels: [], waiting: waiting) { questions in

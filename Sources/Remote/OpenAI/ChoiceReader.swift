@@ -21,7 +21,7 @@ struct ChoiceReader {
 
     /// - Parameter counted: The tokens that the endpoint counted for this completion; nil if it did not.
     func completion(of choice: EndpointChoice, counted: Int?) throws(OpenAIError) -> Completion {
-        guard var reason = try stopReason(of: choice) else {
+        guard var reason = try choice.stopReason(at: url) else {
             return .missing("\(url) withheld the response (\((choice.finishReason ?? "").shown))")
         }
         var said = choice.text
@@ -56,27 +56,6 @@ struct ChoiceReader {
             tokens: tokens, logprobs: Logprobs(isKnown ? known : []), drawnLogprobs: Logprobs(drawn), stopReason: reason)
     }
 
-    /// The reason why a completion ended; nil if a filter has withheld all or part of it, so that its text is unknown.
-    private func stopReason(of choice: EndpointChoice) throws(OpenAIError) -> StopReason? {
-        switch choice.finishReason?.lowercased() {
-        // A model that calls a tool has ended its turn.
-        case "stop", "eos", "eos_token", "stop_sequence", "end_turn", "tool_calls", "function_call", "tool_use": return .endOfText
-        // Small servers give no reason, or a nonstandard one.
-        case nil, "", "null", "complete", "completed", "done", "finished": return .endOfText
-        case "length", "max_tokens", "model_length", "max_output_tokens": return .length
-        case let reason? where Self.isWithheld(reason): return nil
-        case let other:
-            throw .inconsistent(url: url, reason: "a completion has the unknown finish_reason '\(other ?? "")'")
-        }
-    }
-
-    /// Whether a `finish_reason` says that a filter has withheld the response; Gemini names the cause after a colon.
-    static func isWithheld(_ reason: String) -> Bool {
-        let name = reason.lowercased().prefix { $0 != ":" }
-        let causes = ["refusal", "safety", "prohibited_content", "recitation", "sensitive", "blocklist", "spii", "guardrail_intervened"]
-        return name.hasSuffix("_filter") || name == "content_filtered" || causes.contains(String(name))
-    }
-
     /// The tokens that spell the text, and those after it; nil if none are reported, or they spell another text.
     private func told(_ said: String, in choice: EndpointChoice) -> (pieces: [Piece], after: [EndpointToken])? {
         guard let tokens = choice.tokens, tokens.flatMap(\.bytes).starts(with: said.utf8) else { return nil }
@@ -105,6 +84,19 @@ struct ChoiceReader {
         return (0..<count).map { place in
             let part = characters[(place * characters.count / count)..<((place + 1) * characters.count / count)]
             return Piece(bytes: Array(String(part).utf8))
+        }
+    }
+}
+
+extension EndpointChoice {
+    /// The reason why the completion ended; nil if a filter has withheld all or part of it, so that its text is unknown.
+    func stopReason(at url: String) throws(OpenAIError) -> StopReason? {
+        switch FinishReason(finishReason) {
+        case .ended: return .endOfText
+        case .length: return .length
+        case .withheld: return nil
+        case .unknown:
+            throw .inconsistent(url: url, reason: "a completion has the unknown finish_reason '\(finishReason?.lowercased() ?? "")'")
         }
     }
 }

@@ -51,6 +51,7 @@ package final class EndpointRelay: Sendable {
             "model": .string(policy.address.model), "input": .string("Say OK."), "max_output_tokens": .number("16"), "store": .bool(false),
         ]
         let reply = try await post(Data(JSONNode.object(probe).text.utf8), forResponses: true)
+        if [408, 429, 502, 503, 504, 529].contains(reply.status) { try check(reply) }
         // Other errors may pass, and say nothing about the route.
         guard reply.isSuccess || [400, 404, 405, 422, 501].contains(reply.status) else { return false }
         if let billed = EndpointUsage.stated(in: reply.body)?.billed { policy.connection.budget.add(billed.prompt + billed.completion) }

@@ -90,7 +90,7 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
         }
         fields.append((dialect.takes(.maxTokens) ? .maxTokens : .maxCompletionTokens, min(maximumTokens, dialect.mostTokens ?? .max)))
         if dialect.refusesThoughts { fields.append((.enableThinking, false)) }
-        if let effort = effort ?? (offersTools && dialect.callsToolsWithoutEffort ? "none" : nil) { add(.reasoningEffort, effort) }
+        if let effort = offersTools && dialect.callsToolsWithoutEffort ? "none" : effort { add(.reasoningEffort, effort) }
         add(.temperature, temperature == 0 ? dialect.coldest : temperature)
         add(.topP, topP)
         if let kept = topK ?? dialect.allTokens { add(.topK, kept) }

@@ -8,10 +8,10 @@ package final class RelayedCalls: Sendable {
     private let relay: EndpointRelay
     private let counted = Mutex((prompt: 0, cached: 0, completion: 0, reasoning: 0))
 
-    /// The answer of an endpoint that treats a limit without room for any text as an error.
+    /// The empty answer that stands in for the error "model output limit was reached".
     private static let unfinished = #"{"choices":[{"index":0,"message":{"role":"assistant","content":""},"finish_reason":"length"}]}"#
 
-    /// The tokens of reasoning that the budget assumes for a stream which the client or the endpoint has broken off.
+    /// The tokens of reasoning that the budget assumes for a call that was given up, or whose stream broke off.
     private static let unseenTokens = 4_096
 
     /// No calls yet.
@@ -67,7 +67,7 @@ package final class RelayedCalls: Sendable {
             return try await send(request.text, forResponses: forResponses, events: events)
         }
         var reply = try await post()
-        // Only this request learns from a refusal.
+        // Each such request is refused once, since a shared dialect would let one client change the requests of another.
         while !forResponses, [400, 422].contains(reply.status), let refused = reply.refused {
             let dropsOptions = asksForUsage && refused.text.contains("stream_options")
             guard dropsOptions || request["tools"] != nil && dialect.learnOfTools(from: refused) else { break }
@@ -106,7 +106,7 @@ package final class RelayedCalls: Sendable {
             return try await send(request.text)
         }
         var reply = try await post()
-        // Only this request learns from the refusal.
+        // As in `forward`, only this request learns from a refusal.
         while conversation.tools != nil, let refused = reply.isSuccess ? nil : reply.refused, asked.dialect.learnOfTools(from: refused) {
             reply = try await post()
         }
@@ -137,7 +137,7 @@ package final class RelayedCalls: Sendable {
         var plain = EndpointRequest(
             model: relay.policy.address.model, prompt: .text(""), maximumTokens: limit ?? 0, temperature: isGreedy ? 0 : 1, seed: seed ?? 0)
         plain.dialect = dialect
-        plain.effort = relay.policy.options.reasoningEffort
+        plain.effort = request["reasoning"] == nil ? relay.policy.options.reasoningEffort : nil
         plain.offersTools = request["tools"] != nil
         let unstated: [RequestField] =
             (limit == nil ? [.maxTokens, .maxCompletionTokens] : []) + (seed == nil ? [.seed, .randomSeed] : [])
@@ -175,20 +175,15 @@ package final class RelayedCalls: Sendable {
         guard let body = JSONObjectText(String(decoding: reply.body, as: UTF8.self)), case .array(let items)? = body.value(of: list) else {
             throw relay.failure(.unreadable(url: relay.policy.address.url, field: list, reason: "it is missing"))
         }
-        for case .string(let reason)? in items.map({ $0[["finish_reason"]] }) where ChoiceReader.isWithheld(reason) { throw .filtered }
+        for case .string(let reason)? in items.map({ $0[["finish_reason"]] }) where FinishReason(reason) == .withheld { throw .filtered }
         return body
     }
 
     private func stopReason(of choice: EndpointChoice) throws(RelayFailure) -> StopReason {
-        let reader = ChoiceReader(
-            text: EndpointText(form: relay.policy.options.form), url: relay.policy.address.url, options: SamplingOptions(maximumTokens: 1),
-            isOwn: false)
-        let ending: Completion
-        do { ending = try reader.completion(of: EndpointChoice(text: "", finishReason: choice.finishReason), counted: nil) } catch {
-            throw relay.failure(error)
-        }
-        guard ending.missing == nil else { throw .filtered }
-        return ending.stopReason
+        let reason: StopReason?
+        do { reason = try choice.stopReason(at: relay.policy.address.url) } catch { throw relay.failure(error) }
+        guard let reason else { throw .filtered }
+        return reason
     }
 
     /// Posts a request and counts its tokens, also those of a stream that breaks off.
@@ -205,12 +200,18 @@ package final class RelayedCalls: Sendable {
                 sum.reasoning += billed.reasoning
             }
         }
-        var unseen = Self.unseenTokens
-        defer { if let events, events.hasBegun { count(events.usage, otherwise: events.count + unseen) } }
-        let reply = try await relay.post(Data(body.utf8), forResponses: forResponses, events: events)
+        let reply: Reply
+        do { reply = try await relay.post(Data(body.utf8), forResponses: forResponses, events: events) } catch {
+            // The provider bills a call that is given up while the model thinks.
+            if events?.hasBegun == true || error is CancellationError || (error as? RelayFailure)?.status == 504 {
+                count(events?.usage, otherwise: (events?.count ?? 0) + Self.unseenTokens)
+            }
+            throw error
+        }
         events?.finish()
-        unseen = 0
-        if events?.hasBegun != true, reply.isSuccess || reply.refused?.isOutputLimitReached == true {
+        if let events, events.hasBegun {
+            count(events.usage, otherwise: events.count)
+        } else if reply.isSuccess || reply.refused?.isOutputLimitReached == true {
             count(EndpointUsage.stated(in: reply.body), otherwise: reply.body.count)
         }
         return reply

@@ -12,7 +12,7 @@ extension ImprovementResult {
         public let passed: Tally
         /// All test rows that were answered.
         public let n: Int
-        /// The further test rows that would probably certify a threshold; nil if one is certified, or if no number would.
+        /// The further test rows that would probably certify a threshold; nil if one is certified, or if the errors are the cause.
         public let rowsLacking: Int?
 
         package init(_ outcome: LearnThenTest.Outcome, accuracy: Double, n: Int) {
@@ -44,7 +44,7 @@ extension ImprovementResult {
             return "No answer counts as sure: \(evidence), which is too little evidence for \(promised). Add about "
                 + "\(counted(lacking, "test row")) with --test, or ask for less."
         }
-        return "No answer counts as sure: even \(evidence), so more test rows would not show \(promised). Some given answers may be "
+        return "No answer counts as sure: even \(evidence), so more test rows would hardly show \(promised). Some given answers may be "
             + "wrong; correct them, train for longer, or ask for less."
     }
 }

@@ -157,8 +157,7 @@ extension CompletionRequest {
     /// - Parameters:
     ///   - passesOn: Whether parameters that this server lacks are left to an upstream API.
     ///   - adapters: The names of the server's adapters.
-    /// - Throws: If it is malformed, out of range, or needs a feature that this server lacks. No parameter that would change the answer
-    ///   is ignored.
+    /// - Throws: If it is malformed, out of range, or needs a feature that this server lacks.
     init(
         body: [UInt8], for endpoint: Endpoint, solver: ServedSolver? = nil, isRelayed: Bool = false, passesOn: Bool = false,
         adapters: [String] = []

@@ -36,7 +36,7 @@ extension APIResponder {
         else { return nil }
         if asked.endpoint == .chat { request.respellChat() }
         if asked.temperature == 0 && !asked.statesTemperature { request["temperature"] = "0" }
-        // With `none` the client may only have meant to do without the server's solver.
+        // The effort `none` may only switch off this server's solver, so it is not sent upstream.
         if asked.upstreamEffort == nil && options.solver != nil {
             for name in ["reasoning_effort", "reasoning"] { request[name] = nil }
         }

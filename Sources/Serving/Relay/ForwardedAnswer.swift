@@ -16,9 +16,6 @@ struct ForwardedAnswer: Sendable {
         var isWhole = false
     }
 
-    /// The values of `finish_reason` with which a model has ended its own turn.
-    private static let endings: Set = ["stop", "eos", "eos_token", "stop_sequence", "end_turn", "tool_calls", "function_call", "tool_use"]
-
     /// Whether it is of the route `responses`.
     let isResponse: Bool
     /// The id that the client gets, since those of some APIs repeat; nil until a response of `responses` has stated its own.
@@ -159,7 +156,7 @@ struct ForwardedAnswer: Sendable {
             }
         }
         if let reason = choice[["finish_reason"]]?.string, !reason.isEmpty {
-            read.isWhole = Self.endings.contains(reason.lowercased())
+            read.isWhole = FinishReason(reason) == .ended
         } else if choice[["message"]] != nil {
             read.isWhole = true
         }

@@ -116,8 +116,8 @@ extension JSONObjectText {
             }
             self["previous_response_id"] = JSONNode.string(id).text
         }
-        // OpenAI takes metadata only of completions that it stores.
-        if self["store"] != "true" { self["metadata"] = nil }
+        // OpenAI takes metadata only of chat completions that it stores.
+        if self["messages"] != nil && self["store"] != "true" { self["metadata"] = nil }
     }
 
     /// Whether a request has a spelling that this server takes and the API may not.

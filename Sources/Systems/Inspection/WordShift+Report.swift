@@ -10,7 +10,7 @@ extension WordShift {
 
     /// Reports the importance of the parts of the prompts and of their frequent words; significant and large changes come first.
     package func report(model: String, task: String) -> AnalysisReport {
-        let counts = Dictionary(prompts.flatMap { Set($0.words.words) }.map { ($0, 1) }, uniquingKeysWith: +)
+        let counts = prompts.flatMap { Set($0.words.words) }.tally
         let frequent = counts.filter { $1 >= AnalysisTable.fewestProblems }.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.map(\.key)
         var parts = PromptWords.Part.allCases.map { part in (part.rawValue, shares { $1 == part }) }
         if counts.values.contains(where: { $0 < prompts.count }) {

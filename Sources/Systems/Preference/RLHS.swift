@@ -78,7 +78,7 @@ public struct RLHS: PreferenceRecipe {
     func probe(of episode: Episode) -> LabelProbe {
         let text = EpisodeText(episode), remark = episode.verdict.feedbackParts.remark.withoutOuterSpace
         let asked = episode.turns.first?.call?.conversation ?? (text.opening == episode.problem.prompt ? episode.problem.conversation : nil)
-        let opening = asked.map { AskedConversation($0.turns.filter { $0.speaker != .system }).transcript } ?? text.opening
+        let opening = asked.map { AskedConversation($0.dialogueTurns).transcript } ?? text.opening
         let outcome = remark.isEmpty ? "the goal was \(episode.verdict.isCorrect ? "" : "not ")reached" : remark
         return Self.probe(opening: opening, steps: text.steps, outcome: settings.timing == .hindsight ? outcome : nil)
     }

@@ -106,7 +106,7 @@ enum Reflection {
         func line(_ title: String, _ text: String) -> String { "\(title): \(shortened(text))" }
         var lines: [String]
         if family.card.maximumTurns == 1 {
-            let dialogue = episode.problem.conversation.map { AskedConversation($0.turns.filter { $0.speaker != .system }).transcript }
+            let dialogue = episode.problem.conversation.map { AskedConversation($0.dialogueTurns).transcript }
             lines = [line("Input", dialogue ?? episode.problem.prompt), line("Response", episode.response)]
             if !episode.verdict.isCorrect { lines += family.knownTurns(for: episode.problem).map { line("Right answer", $0) } }
         } else {

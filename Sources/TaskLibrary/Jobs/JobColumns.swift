@@ -140,7 +140,9 @@ extension JobColumns {
         } else if kind == .programs && Self.hasTests(row) {
             conversation.question = try ProgramRow(row.members).question(conversation.question)
         }
-        return template?.filling(of: conversation.asked) ?? conversation.asked
+        guard let template, template.isRemoved else { return conversation.asked }
+        // A row may hold the bare text, and is of another job if it has another system message.
+        return template.filling(of: conversation.asked) ?? (conversation.asked.turns[0].speaker == .system ? nil : conversation.asked)
     }
 
     /// A row's conversation, without choices, tests or the shared system message, and the field that holds it.

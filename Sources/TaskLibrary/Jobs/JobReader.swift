@@ -69,7 +69,7 @@ package struct JobReader {
             removesTemplate: options.removesTemplate && options.learned == nil)
         let main = try ParsedFile(file, fields: fields, seconds: options.seconds, calls: calls)
         if options.loggedJob != nil, main.log == nil || calls.template != nil {
-            let reason = main.log == nil ? "\(file.name) is not read as a log" : "the result that is continued has its job"
+            let reason = main.log == nil ? "\(file.name) is not read as a log" : "--from fixes the job"
             throw JobError("--job would have no effect: \(reason); leave it out")
         }
         calls.template = main.log?.template ?? calls.template
@@ -330,7 +330,7 @@ package struct JobReader {
     private mutating func fixLabels(of rows: inout [Job.Row], test: inout [Job.Row]?, in file: String) throws(JobError) {
         let groups = Dictionary(grouping: rows.compactMap(\.response), by: LabelVerifier.key)
         var spellings = groups.mapValues { written in
-            Dictionary(written.map { ($0, 1) }, uniquingKeysWith: +).max { ($0.value, $1.key) < ($1.value, $0.key) }?.key ?? ""
+            written.tally.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key ?? ""
         }
         for label in options.learned?.labels ?? [] { spellings[LabelVerifier.key(label)] = label }
         // The verifier accepts a label with a full stop or in quotes, so these make no other label.

@@ -41,7 +41,7 @@ struct JobSplits {
         var sealed = offered.filter { known.split(ofTwin: $0.twin) != .train }
         trainedTestRows = offered.count - sealed.count
         for index in sealed.indices { sealed[index].split = .sealed }
-        let tested = Dictionary(sealed.map { ($0.twin, 1) }, uniquingKeysWith: +)
+        let tested = sealed.map(\.twin).tally
         var groups = Dictionary(grouping: unique(all, in: header, notingContradictions: true), by: \.twin)
         for (twin, count) in tested where groups.removeValue(forKey: twin) != nil { testTwins += count }
         var ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)

@@ -65,7 +65,8 @@ struct CallLog {
         if !omissions.isEmpty { notes.append("calls that are left out: \(omissions.joined(separator: ", "))") }
 
         if case let others = found.filter(\.records.isEmpty), let first = others.first {
-            notes.append("\(counted(others.count, "row")) left out without a chat call (first \(written.unit.place(first.line, in: name)))")
+            notes.append(
+                "\(counted(others.count, "row")) left out that hold no chat call (first \(written.unit.place(first.line, in: name)))")
         }
 
         if choice.template == nil { entries = try Self.job(choice.job, among: entries, in: name, notes: &notes) }
@@ -139,7 +140,7 @@ struct CallLog {
                     + "other programs must too")
         }
         if filled.count < entries.count {
-            notes.append("\(counted(entries.count - filled.count, "call")) left out without the job's template")
+            notes.append("\(counted(entries.count - filled.count, "call")) left out that lack the job's template")
         }
         return filled
     }

@@ -9,7 +9,7 @@ struct LoggedCall {
         case cut = "cut off at the token limit"
         case withheld = "refused or filtered"
         case redacted = "without their content"
-        case unreadable = "that are no whole conversation in text"
+        case unreadable = "with images, missing turns or an unknown form"
     }
 
     var conversation: AskedConversation
@@ -75,10 +75,10 @@ struct LoggedCall {
     }
 
     private static func check(ending: JSONNode?, of message: JSONNode) throws(Flaw) {
-        let reason = ending?.anything.lowercased() ?? ""
-        if ["length", "max_tokens", "max_output_tokens", "incomplete"].contains(reason) { throw .cut }
-        if ["error", "failed", "cancelled"].contains(reason) { throw .failed }
-        if reason.contains("filter") || reason == "refusal" || message.stated("refusal") != nil { throw .withheld }
+        let word = ending?.anything.lowercased()
+        if word == "incomplete" || FinishReason(word) == .length { throw .cut }
+        if ["error", "failed", "cancelled"].contains(word) { throw .failed }
+        if FinishReason(word) == .withheld || message.stated("refusal") != nil { throw .withheld }
     }
 
     /// The items of the route `responses` that are no messages.

@@ -105,9 +105,6 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
 }
 
 extension AskedConversation {
-    /// The turns without the system messages.
-    var dialogueTurns: [ConversationTurn] { turns.filter { $0.speaker != .system } }
-
     /// The lines and sentences of the system messages.
     var systemSentences: [String] {
         let lines = turns.filter { $0.speaker == .system }.flatMap { $0.text.utf8.split(separator: UInt8(ascii: "\n")) }
@@ -130,9 +127,4 @@ extension AskedConversation {
         let definitions = tools.flatMap { try? JSONNode.read($0) }?.elements ?? []
         return definitions.compactMap { ($0[["function", "name"]] ?? $0[["name"]])?.anything }.sorted()
     }
-}
-
-extension Sequence where Element: Hashable {
-    /// How often each element occurs.
-    package var tally: [Element: Int] { Dictionary(map { ($0, 1) }, uniquingKeysWith: +) }
 }

@@ -59,7 +59,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
             return conversation.transcript
         }
         if kind == .entities || layout != .whole { return last.text }
-        return AskedConversation(conversation.turns.filter { $0.speaker != .system }).transcript
+        return AskedConversation(conversation.dialogueTurns).transcript
     }
 
     /// An encoder's input: one text, the two of a pair, or question and passage.

@@ -171,7 +171,7 @@ extension AskedConversation {
     }
 
     /// Its transcript without system messages and tools.
-    var dialogue: String { AskedConversation(turns.filter { $0.speaker != .system }).transcript }
+    var dialogue: String { AskedConversation(dialogueTurns).transcript }
 }
 
 extension TaskCard {

@@ -65,6 +65,13 @@ struct LearnThenTestTests {
         #expect(selection.count > 1_950)
     }
 
+    @Test("a share that is barely above the promise does not ask for a million rows")
+    func barely() {
+        let rows = (0..<235).map { LearnThenTest.Sample(confidence: 0.9, isRight: $0 < 228) }
+        if case .tooManyErrors = LearnThenTest(accuracy: 0.97).outcome(validation: rows, test: rows) { return }
+        Issue.record("the errors must be named as the cause")
+    }
+
     @Test("an answer without a confidence is never selected")
     func excluded() {
         let rows = (0..<200).map { LearnThenTest.Sample(confidence: $0 < 100 ? 0.5 : nil, isRight: $0 < 100) }
