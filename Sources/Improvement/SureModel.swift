@@ -26,7 +26,7 @@ package struct SureModel: Sendable {
                 throw BadInput("--fallback: '\(result.shown)' has no threshold for sure answers; name the result of 'improve --sure 95%'")
             }
             guard rule.threshold != nil else {
-                throw BadInput("--fallback: '\(result.shown)' is sure of no answer; 'autodidact report' says why, so improve it again")
+                throw BadInput("--fallback: '\(result.shown)' is sure of no answer; its report says why, so improve it again")
             }
             return rule
         }

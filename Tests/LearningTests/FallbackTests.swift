@@ -17,8 +17,9 @@ struct FallbackTests {
     private static func improve(in upstream: Upstream, sure: Double?) async throws {
         let lines = (0..<300).map { index -> String in
             let (text, label) = index % 2 == 0 ? ("snow", "cold") : ("heat", "warm")
+            let question = "Mail: \(text) on day \(index * 67 % 1_009)"
             let messages =
-                #"[{"role": "system", "content": "\#(system)"}, {"role": "user", "content": "Mail: \#(text) on day \#(index * 67 % 1_009)"}]"#
+                #"[{"role": "system", "content": "\#(system)"}, {"role": "user", "content": "\#(question)"}]"#
             return #"{"request": {"messages": \#(messages)}, "response": "\#(label)"}"# + "\n"
         }
         var request = ImprovementRequest(file: try upstream.file("log.jsonl", lines.joined()), seconds: 600)

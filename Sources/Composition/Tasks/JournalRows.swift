@@ -13,7 +13,7 @@ enum JournalRows {
         let folder = url.deletingLastPathComponent()
         guard url.lastPathComponent == UseStore.fileName, UseStore.isThere(in: folder) else { return nil }
         let lines = try UseStore(folder: folder).unrefutedAnswers().compactMap(line)
-        guard !lines.isEmpty else { throw BadInput("\(path) has no answers yet; send requests to 'autodidact serve MODEL --learn'") }
+        guard !lines.isEmpty else { throw BadInput("\(path) has no answers yet; serve a model with --learn, and send it requests") }
         return Array(lines.joined(separator: "\n").utf8)
     }
 

@@ -134,7 +134,7 @@ struct ReasoningProviderTests {
         "a token limit that does not fit beside the prompt is lowered",
         arguments: [
             "This model's maximum context length is 4096 tokens and your request has 20 input tokens (4096 > 4096 - 20).",
-            "This model's maximum context length is 4096 tokens. However, you requested 4116 tokens (20 in the messages, 4096 in the completion).",
+            "The maximum context length is 4096 tokens. You requested 4116 tokens (20 in the messages, 4096 in the completion).",
             "`inputs` tokens + `max_new_tokens` must be <= 4096. Given: 20 `inputs` tokens and 4096 `max_new_tokens`",
             "input length and `max_tokens` exceed context limit: 20 + 4096 > 4096",
             "Request too large for model `m` on tokens per minute (TPM): Limit 4096, Requested 4116",
