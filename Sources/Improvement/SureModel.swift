@@ -12,7 +12,7 @@ package struct SureModel: Sendable {
     package let name: String
     package let card: JobCard
     /// The share of the sure answers that is certified to be right.
-    package let accuracy: Double
+    package var accuracy: Double { rule.accuracy }
     private let rule: SureRule
     private let answering: @Sendable ([AskedConversation?]) async throws -> [RowAnswer?]
 
@@ -46,7 +46,6 @@ package struct SureModel: Sendable {
             self.card = card
             answering = { try await answerer.answers(to: $0) }
         }
-        accuracy = rule.accuracy
     }
 
     /// The answer to each question; that to a question which is too long for the model is empty, and not sure.

@@ -142,7 +142,7 @@ public struct ServeRequest: Sendable {
         var (request, environment) = (self, environment)
         request.solver = try attempts.solver(besides: solver, for: learning == nil ? source.run : nil, notify: environment.notify)
         request.learning = try learning?.resolved(for: source, in: environment)
-        if let endpoint = source.endpoint { environment.notify = { [notify = environment.notify] in notify(endpoint.hidingKey(in: $0)) } }
+        if let endpoint = source.endpoint { environment = endpoint.hidingKey(in: environment) }
         try await addEncoder(to: &options, environment: environment)
         // Other adapters may have learned answers of another form.
         if learning == nil, adapters.isEmpty, let card = try source.card() {

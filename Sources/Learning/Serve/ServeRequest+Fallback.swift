@@ -19,11 +19,10 @@ extension ServeRequest {
         }
         let result = try resultBeforeFallback()
         let endpoint = try ServedEndpoint(address, conversation: ConversationFormat.automatic, for: self, environment: environment)
-        var environment = environment
-        environment.notify = { [notify = environment.notify] in notify(endpoint.hidingKey(in: $0)) }
+        let environment = endpoint.hidingKey(in: environment)
         var options = options
         try await addEncoder(to: &options, environment: environment)
-        return try await ProgramHost.with(.sandbox, in: environment) { [options, environment] host in
+        return try await ProgramHost.with(.sandbox, in: environment) { [options] host in
             let model = try await SureModel(named: result, host: host)
             var options = options
             options.cascade = Cascade(try model.served(waiting: limits.waiting, host: host), tell: environment.notify)

@@ -41,6 +41,13 @@ struct ServedEndpoint: Sendable {
     /// The text without the key.
     func hidingKey(in text: String) -> String { key?.hidden(in: text) ?? text }
 
+    /// An environment whose messages lack the key.
+    func hidingKey(in environment: RunEnvironment) -> RunEnvironment {
+        var hiding = environment
+        hiding.notify = { [notify = environment.notify] in notify(hidingKey(in: $0)) }
+        return hiding
+    }
+
     /// Probes the endpoint, and keeps the relay to it open until `work` ends.
     ///
     /// - Parameter waiting: The requests that may wait for a connection.

@@ -29,6 +29,9 @@ struct APIError: Error, Hashable, CustomStringConvertible {
         ])
     }
 
+    /// The members of the event `error` in a stream of `responses`.
+    var eventMembers: [String: JSONNode] { ["code": code.map(JSONNode.string) ?? .null, "message": .string(message), "param": .null] }
+
     /// The header fields of the response.
     var fields: HTTPFields {
         var fields: HTTPFields = [.contentType: "application/json"]

@@ -129,8 +129,8 @@ struct CompletionRequest: Sendable, Hashable {
     /// The conversation; nil for a request that continues texts.
     var conversation: AskedConversation? { if case .conversation(let conversation)? = prompts.first { conversation } else { nil } }
 
-    /// Whether it has a parameter that is known to change the answer, and that only an upstream API can follow.
-    var needsUpstream: Bool { unreadParameter?.code == "unsupported_parameter" }
+    /// Whether one given text can answer it: it asks for no samples or logprobs, and has no parameter that only an upstream API follows.
+    var takesGivenText: Bool { samples == 1 && alternatives == nil && unreadParameter?.code != "unsupported_parameter" }
 
     /// OpenAI's default token limit for `completions`.
     static let defaultTokens = 16

@@ -36,7 +36,7 @@ struct ResponsesFormat: EndpointFormat {
     }
 
     mutating func failure(_ error: APIError) -> String {
-        event("error", ["code": error.code.map(JSONNode.string) ?? .null, "message": .string(error.message), "param": .null])
+        event("error", error.eventMembers)
     }
 
     /// The events for new output.

@@ -79,8 +79,7 @@ package final class Cascade: Sendable {
     ///
     /// - Parameter draw: A random number, which decides whether the answer is audited.
     func candidate(for asked: CompletionRequest, draw: UInt64) async -> Candidate? {
-        guard let conversation = asked.conversation, asked.samples == 1, !asked.needsUpstream, asked.alternatives == nil,
-            !asked.returnsTokenIDs,
+        guard let conversation = asked.conversation, asked.takesGivenText, !asked.returnsTokenIDs,
             let question = model.question(conversation)
         else { return count(.otherJob) }
         let prediction: ServedPrediction

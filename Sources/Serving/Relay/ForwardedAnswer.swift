@@ -118,9 +118,8 @@ struct ForwardedAnswer: Sendable {
     /// The event that ends a stream which has broken off.
     func event(reporting error: APIError) -> String {
         guard isResponse else { return "data: " + error.json.text }
-        let members: [String: JSONNode] = [
-            "type": .string("error"), "code": error.code.map(JSONNode.string) ?? .null, "message": .string(error.message), "param": .null,
-        ]
+        var members = error.eventMembers
+        members["type"] = .string("error")
         return "event: error\ndata: " + JSONNode.object(members).text
     }
 

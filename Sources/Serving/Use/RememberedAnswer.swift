@@ -16,7 +16,7 @@ struct RememberedAnswer: Sendable {
     /// Without an engine there is no tokenizer to cut an answer with, so the model answers if the entry may exceed the token limit.
     init?(_ matches: [Recollection.Match], for asked: CompletionRequest, inquiry: Inquiry, engine: (any GenerationEngine)?) throws(APIError)
     {
-        guard asked.samples == 1, asked.alternatives == nil, !asked.needsUpstream, !matches.isEmpty else { return nil }
+        guard asked.takesGivenText, !matches.isEmpty else { return nil }
         if engine == nil && asked.returnsTokenIDs { return nil }
         let shape = AnswerShape(of: inquiry, required: asked.tools)
         guard let match = matches.first(where: { shape.misfit($0.entry.answer) == nil }) else { return nil }
