@@ -127,6 +127,7 @@ let package = Package(
             name: "Serving", dependencies: ["Autodidact", "Randomness", "Texts", "WebServer", httpTypes, logging],
             resources: [
                 "watch.html", "watch.css", "watch.js", "audience.js", "changes.js", "connection.js", "controls.js", "elements.js",
+                "fallback.js",
                 "entries.js", "learning.js", "memory.js", "plot.js", "questions.js", "requests.js", "scans.js", "transfer.js", "trial.js",
             ].map { .embedInCode("Watching/Resources/\($0)") },
             swiftSettings: quick

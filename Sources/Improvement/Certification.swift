@@ -1,5 +1,5 @@
 import Autodidact
-import Composition
+package import Composition
 import Foundation
 import Reports
 import TaskLibrary
@@ -14,7 +14,8 @@ struct Certification {
         let novelty = NoveltyCheck(
             training: job.rows.filter { $0.split == .train }.map(\.prompt), validation: job.answered(.heldOut).map(\.prompt))
         func sample(_ episode: Episode) -> LearnThenTest.Sample {
-            let mayPass = episode.stopReason != .length && episode.sampledTokens > 0 && !novelty.isNovel(episode.problem.prompt)
+            let isNovel = novelty.isNovel(episode.problem.prompt, answeredWith: episode.response)
+            let mayPass = episode.stopReason != .length && episode.sampledTokens > 0 && !isNovel
             return LearnThenTest.Sample(confidence: mayPass ? exp(episode.logprob) : nil, isRight: episode.verdict.isCorrect)
         }
         let outcome = LearnThenTest(accuracy: accuracy).outcome(validation: measured.heldOut.map(sample), test: measured.after.map(sample))
@@ -44,7 +45,15 @@ struct Certification {
 
 extension ImprovementRequest {
     /// The accuracies that `sure` may ask for.
-    static let sureRange = 0.5...0.999
+    private static let sureRange = 0.5...0.999
+
+    /// Refuses an accuracy that is out of range.
+    package static func check(sure: Double?) throws(BadInput) {
+        if let sure, !sureRange.contains(sure) { throw BadInput("--sure must be from 50% to 99.9%, such as 97%") }
+    }
+
+    /// Whether the result is to answer labels in place of an API, so that each request waits for it.
+    func needsFastAnswers(to job: Job) -> Bool { sure != nil && job.header.isLog == true && job.header.codec?.kind == .label }
 
     /// The share that a text such as `97%`, `97` or `0.97` states; nil if it states none.
     package static func share(in text: String) -> Double? {
@@ -58,6 +67,6 @@ extension SureRule {
     /// Whether a model is sure of its answer to a question.
     func isSure(of answer: RowAnswer, to question: AskedConversation) -> Bool {
         guard let probability = answer.probability, !answer.isTruncated, !answer.isMalformed else { return false }
-        return isSure(ofProbability: probability, for: question)
+        return isSure(of: answer.response ?? "", probability: probability, for: question)
     }
 }

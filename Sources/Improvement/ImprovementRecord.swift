@@ -92,6 +92,8 @@ extension ImprovementFolder {
         try Self(withJobOf: manifest, in: store)?.record()
     }
 
+    func rows() throws -> [Job.Row] { try Job(file: [UInt8](try disk.read(jobFile)), named: jobFile.path).rows }
+
     func record() throws -> ImprovementRecord { try record(as: ImprovementRecord.self) }
 
     func save(_ record: ImprovementRecord) throws {

@@ -84,7 +84,7 @@ extension ImprovementRequest {
     func fetchEncoders(for job: Job, environment: RunEnvironment, pausing watch: inout Stopwatch) async throws -> [EncoderSource] {
         guard let codec = contestedCodec(of: job) else { return [] }
         let before = watch.seconds
-        let encoders = try await environment.encoders(for: job, codec: codec, named: embeddings)
+        let encoders = try await environment.encoders(for: job, codec: codec, named: embeddings, onlyFirst: needsFastAnswers(to: job))
         watch = Stopwatch(clock: environment.world.clock, from: before)
         return encoders
     }
@@ -94,7 +94,6 @@ extension Winner {
     /// The rows of its job; nil for an export, which holds none.
     func rows(in environment: RunEnvironment) throws -> [Job.Row]? {
         guard !name.hasPrefix("/"), let store = try environment.openStore() else { return nil }
-        let file = try ImprovementFolder(named: name, in: store).jobFile
-        return try Job(file: [UInt8](try Data(contentsOf: file)), named: file.path).rows
+        return try ImprovementFolder(named: name, in: store).rows()
     }
 }

@@ -80,6 +80,7 @@ extension PreparedJob {
         reading.isAtEndpoint = request.isAtEndpoint
         reading.seconds = request.seconds
         reading.loggedJob = request.job
+        reading.taught = environment.teacherAnswers
         reading.removesTemplate = request.means == .weights || request.means == .encoder
         if let warning = reading.warning { environment.notify(warning) }
         if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }

@@ -72,10 +72,14 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     /// Cheaper models compete with the language model only if this and `model` are nil.
     public var by: ImprovementMeans?
     /// The most calls of an improvement by notes; nil for no limit, or `defaultCalls` at an endpoint if `tokens` is nil too.
+    ///
+    /// For training, the most calls to `teacher`; nil for `defaultCalls`.
     public var calls: Int?
     /// The most tokens of an improvement by notes, prompts included; nil for no limit.
     public var tokens: Int?
     /// The model that writes notes from the failures; nil for the model itself.
+    ///
+    /// For training, the model that answers the rows without an answer, outside the time limit.
     public var teacher: String?
     /// The path of a file of notes to start from, which the base model then has too.
     public var notes: String?
@@ -154,7 +158,25 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// As `run(in:environment:began:)`, but the store is opened only once the input has been accepted.
     package func run(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws -> ImprovementResult {
-        try await resolvingContest(in: environment).perform(environment: environment, began: began, store: store)
+        guard try asksTeacher(in: environment), let teacher = try await RunTeacher(teacher, environment: environment)
+        else { return try await resolvingContest(in: environment).perform(environment: environment, began: began, store: store) }
+        try checkRanges([("calls", calls, 1...1_000_000_000_000)])
+        if let option = ask != nil ? "--ask" : answers != nil ? "--answers" : harness?.option {
+            throw BadInput("--teacher answers the rows without an answer, and excludes \(option); leave one of them out")
+        }
+        var taught = environment
+        taught.teacherKeyFile = nil
+        // Bad arguments are refused before any call is paid for.
+        var student = try student.resolvingContest(in: taught).student
+        try student.validate()
+        let learned = try student.earlierWinner(in: taught)?.card ?? student.start(in: taught)?.card()
+        var asking = try TeacherAsking(self, teacher: teacher, learned: learned, environment: environment)
+        let answers = try await asking.run()
+        student.fields = answers.fields
+        // The encoder has chosen the rows, and training has no other use for it unless they have labels.
+        if student.means != .encoder && !answers.areLabels { student.embeddings = nil }
+        taught.teacherAnswers = answers
+        return try await student.perform(environment: taught, began: began, store: store)
     }
 
     private func perform(environment: RunEnvironment, began: (String) -> Void, store: () throws -> RunStore) async throws
@@ -221,7 +243,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
             ("maximum-tokens", maximumTokens, 1...CountLimits.repetitions), ("calls", calls, counts), ("tokens", tokens, counts),
             ("ask", ask, 1...ASPL.mostLabels),
         ])
-        if let sure, !Self.sureRange.contains(sure) { throw BadInput("--sure must be from 50% to 99.9%, such as 97%") }
+        try Self.check(sure: sure)
         if means == .encoder { return try checkNeedsNoLanguageModel() }
         if let askingOption, means == .notes {
             throw BadInput("\(askingOption) is for training, and this improves only the prompt; leave it out")
@@ -231,7 +253,9 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         }
         let given = [("--calls", calls != nil), ("--tokens", tokens != nil), ("--notes", notes != nil), ("--teacher", teacher != nil)]
         for case (let option, true) in given where means == .weights || means == .notesAndWeights && option != "--teacher" {
-            throw BadInput("\(option) would have no effect on training; add --by notes to improve the prompt alone, or leave it out")
+            let teacher = option == "--calls" && means == .weights ? "--teacher to have rows answered, " : ""
+            throw BadInput(
+                "\(option) would have no effect on training; add \(teacher)--by notes to improve the prompt alone, or leave it out")
         }
         if means == .notes && precision == .fastest { throw BadInput("--precision fastest is for training; leave it out with notes") }
         try StageModel.check(settings, by: means)

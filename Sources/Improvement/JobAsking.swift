@@ -82,8 +82,12 @@ extension ImprovementRequest {
 
     /// The file of answers; nil if none is read.
     var answersPath: String? {
-        guard answers == nil && ask != nil else { return answers }
+        answers == nil && ask != nil ? path(beside: JobFiles.answersSuffix) : answers
+    }
+
+    /// The path of the file or folder of rows with a suffix.
+    func path(beside suffix: String) -> String {
         let isFolder = FileManager.default.fileExists(atPath: file + "/")
-        return (isFolder ? URL(fileURLWithPath: file).standardizedFileURL.path : file) + JobFiles.answersSuffix
+        return (isFolder ? URL(fileURLWithPath: file).standardizedFileURL.path : file) + suffix
     }
 }

@@ -240,7 +240,7 @@ final class OpenImprovement {
             result.from = from
             let labels = try earlierWinner?.header.labels ?? start?.card()?.job.labels ?? []
             result.groups = analysis.groups(oldLabels: labels, as: result.after.name)
-        } else if record.contest == nil && record.header.codec != nil {
+        } else if record.contest == nil && record.header.codec != nil && environment.teacherAnswers == nil {
             result.encoderCommand = record.request.encoderCommand
         }
         result.selfTeaching = analysis.selfTeaching(in: stages)

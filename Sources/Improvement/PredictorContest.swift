@@ -116,6 +116,7 @@ struct PredictorContest {
                     environment.notify("It replaces the best so far: their scores differ only within the noise, and \(reason).")
                 }
             }
+            search.blendsEncoders = !request.needsFastAnswers(to: job)
             for note in try search.run(encoders: encoders) { open.note(note) }
         } else if state.trials.isEmpty {
             open.note("the language model needs all the time, so no cheap model was tried; give it more --time")

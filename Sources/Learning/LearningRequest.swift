@@ -20,7 +20,7 @@ public struct LearningRequest: Sendable, Hashable {
     public var retain: [String]
     /// The number of new lessons that start a run.
     public var lessonsPerRound: Int
-    /// The number of the newest lessons that a run trains on.
+    /// The number of the newest lessons that a run trains on; in front of a fallback, the command's default is 20,000.
     public var window: Int
     /// Whether remembered answers are used for equal and similar questions.
     public var usesMemory: Bool

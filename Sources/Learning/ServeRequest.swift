@@ -2,6 +2,7 @@ public import Autodidact
 import Backends
 public import Composition
 import Foundation
+import Improvement
 public import LanguageModel
 import Logging
 import Predictors
@@ -78,7 +79,13 @@ public struct ServeRequest: Sendable {
     /// Assignments such as `backend.connections=4` for a model at an endpoint.
     public var backendSettings: [String] = []
     /// The model behind an API, as `openai+URL#MODEL`, that answers whatever the source is not sure of; nil for none.
+    ///
+    /// With `learning`, the source may be this model too: the server then starts from nothing, or from what its store has learned.
     public var fallback: String?
+    /// The share of the local answers, and of the memory's answers by meaning, that must be certified to be right; it needs `learning`.
+    ///
+    /// With nil the memory has its fixed rule, unless there is a fallback: then the source's share holds, or else 95 %.
+    public var sure: Double?
 
     /// A request with the defaults of `autodidact serve`.
     public init(
@@ -122,6 +129,11 @@ public struct ServeRequest: Sendable {
         guard token != nil || address.isLoopback else { throw ListeningError.noToken(address) }
         try checkAdapters()
         try learning?.check()
+        try ImprovementRequest.check(sure: sure)
+        if sure != nil, learning == nil || fallback == nil && (embeddings == nil || learning?.usesMemory == false) {
+            throw BadInput(
+                "--sure needs --learn, with --fallback or with a memory and --embeddings; a result keeps the share of its 'improve'")
+        }
         _ = try solver?.resolved()
         if solver == nil, attempts == AttemptRequest(), solverTask != nil || isUnconfined {
             throw BadInput("a solver's task or sandbox would have no effect without one")
@@ -134,7 +146,9 @@ public struct ServeRequest: Sendable {
         do { options.origins = try AllowedOrigins(allowedOrigins) } catch { throw BadInput("--allow-origin: \(error)") }
         try await environment.fetchJudge(of: learning?.task.verifier ?? solverTask?.verifier)
         options.unenforced = UnenforcedKeywords(tell: environment.notify)
-        if let fallback { return try await serve(before: fallback, options: options, environment: environment, while: work) }
+        if let fallback {
+            return try await serve(before: fallback, options: options, environment: environment, while: work) { try openStore(true) }
+        }
         if let winner = try winner(in: environment) {
             return try await listen(as: winner, options: options, environment: environment, while: work)
         }

@@ -45,6 +45,7 @@ struct Leaderboard {
     }
 
     let examples: [Example]
+    var blendsEncoders = true
     private(set) var best: Candidate?
     private(set) var entries: [Entry] = []
     /// The candidate with the highest value among those that were best during self-training.
@@ -70,10 +71,10 @@ struct Leaderboard {
     /// Adds a model, and returns the blend that it improves; nil if there is none.
     mutating func add(_ entry: Entry) throws -> Candidate? {
         entries.append(entry)
-        var kept = entries
+        var kept = blendsEncoders ? entries : entries.dropLast().filter { $0.base == nil } + [entry]
         var loss = try blend(of: kept).loss
         // Each member costs time in every answer, so it has to lower the loss by half a percent.
-        for member in entries where kept.count > 1 {
+        for member in kept where kept.count > 1 {
             let others = kept.filter { $0.card.folder != member.card.folder }
             guard !others.isEmpty, case let without = try blend(of: others).loss, without < 1.005 * loss else { continue }
             kept = others

@@ -75,6 +75,12 @@ package struct PredictorSearch {
     /// The seconds that the model from before self-training takes to answer a row of the final test.
     var reservedPace = 0.0
 
+    /// Whether a blend may have several encoders, each of which adds to the time of an answer.
+    package var blendsEncoders: Bool {
+        get { board.blendsEncoders }
+        set { board.blendsEncoders = newValue }
+    }
+
     /// The share of the time up to which encoders after the first are tried frozen.
     private static let frozenShare = 0.33
     /// The share of the time up to which a second fine-tuning begins, if self-training follows.

@@ -20,6 +20,8 @@ final class Upstream: Sendable {
     /// The questions about parcels that the model has answered, and the number at which its rate limit begins.
     private let parcels = Mutex<(answered: [String], most: Int?)>(([], nil))
 
+    private let isReversed = Atomic(false)
+
     private init(in folder: URL) { self.folder = folder }
 
     var requests: [JSONNode] { state.withLock { $0.requests.map(\.body) } }
@@ -72,6 +74,11 @@ final class Upstream: Sendable {
         return (200, #"{"choices": [\#(choice)], "usage": \#(usage)}"#)
     }
 
+    /// From now on answers that snow is warm, and heat cold.
+    func reverseWeather() { isReversed.store(true, ordering: .relaxed) }
+
+    private func weather(in mail: String) -> String { mail.contains("snow") == isReversed.load(ordering: .relaxed) ? "warm" : "cold" }
+
     @Sendable private func answer(_ fields: [String: Any], key: String?) -> (status: Int, body: String)? {
         guard let data = try? JSONSerialization.data(withJSONObject: fields),
             let body = try? JSONNode.read(String(decoding: data, as: UTF8.self), keepsNumbers: true)
@@ -85,6 +92,7 @@ final class Upstream: Sendable {
         let messages = (fields["messages"] as? [[String: Any]] ?? []).map {
             (role: $0["role"] as? String, text: $0["content"] as? String ?? "")
         }
+        if let mail = messages.last?.text, mail.hasPrefix("Mail: ") { return Self.completion(#""content": "\#(weather(in: mail))""#) }
         if messages.first?.text.hasPrefix("You improve") == true { return Self.completion(#""content": "\#(Self.written)""#) }
         let isAdmitted = parcels.withLock { parcels in
             guard messages.last?.text.hasPrefix("parcel") == true else { return true }

@@ -82,6 +82,13 @@ def full(chromium, url, size, scheme, folder):
     if size == "phone":
         page.locator("#show-decisions + span").click()
     look("decisions")
+    view(page, "Fallback")
+    expect(page.locator("#promise")).to_contain_text("At least 96")
+    for name, reading in (("share", "200 requests"), ("agreement", "25 audits"), ("saved", "1.2M")):
+        expect(page.locator(f"#{name}-plot polyline")).to_be_attached()
+        expect(page.locator(f"#{name}-reading")).to_contain_text(reading)
+    sound(page, f"{size}, {scheme}, fallback")
+    picture(page, folder, f"full-{size}-{scheme}-fallback")
     page.context.close()
 
 
@@ -202,6 +209,12 @@ def everything():
             {"time": now - 30000 * place, "run": None if place % 3 else PLANTED, "outcome": outcome, "reason": f"{PLANTED} {long}",
              "weights": "fp_1"} for place, outcome in enumerate(["promoted", "refused", "rolled back", "promoted", "failed"])],
         "entries": 23, "proposals": 1, "access": [f"every client can teach {PLANTED}"], "warning": f"the encoder failed: {PLANTED}",
+    }
+    report["fallback"] = {
+        "sure": 0.96, "isAudited": True, "holds": True, "requests": 8000, "local": 5000,
+        "share": [{**point, "n": 200} for point in report["accuracy"]],
+        "agreement": [{**point, "n": 25} for point in report["accuracy"][::5]],
+        "saved": [{"time": point["time"], "tokens": 30_000 * (place + 1)} for place, point in enumerate(report["accuracy"])],
     }
     dialogue = [{"speaker": "user", "text": long}, {"speaker": "assistant", "text": PLANTED}, {"speaker": "user", "text": "Yes"}]
     audiences = [{"application": "9c41e07ab2d35f189c41e07a", "user": PLANTED, "dialogue": dialogue}, {"application": "none"}, {}]

@@ -48,7 +48,7 @@ struct ImproveCommand: AsyncParsableCommand {
     @Option(
         help: ArgumentHelp(
             "Certify a confidence above which at least this share of the answers is right, such as 97%.", valueName: "share"),
-        transform: Self.share)
+        transform: Share.read)
     var sure: Double?
     @Option(
         name: .customLong("job"),
@@ -79,11 +79,6 @@ struct ImproveCommand: AsyncParsableCommand {
     @OptionGroup(title: "This machine") var engine: EngineOptions
     @OptionGroup(title: "Output") var output: OutputOptions
 
-    private static func share(_ text: String) throws -> Double {
-        guard let share = ImprovementRequest.share(in: text) else { throw ValidationError("write a percentage, such as 97%") }
-        return share
-    }
-
     func validate() throws {
         guard resume != nil else {
             if file == nil { throw ValidationError("name a file of rows, as in 'autodidact improve tickets.csv --time 20m'") }
@@ -101,10 +96,9 @@ struct ImproveCommand: AsyncParsableCommand {
         }
     }
 
-    private var request: ImprovementRequest {
-        // A budget of calls or tokens is not to be cut short by a time limit that the user never chose.
-        let usual = noting.calls == nil && noting.tokens == nil || model ?? from == nil ? ImprovementRequest.defaultSeconds : 86_400
-        var request = ImprovementRequest(file: file ?? "", seconds: limit.time ?? usual, model: model)
+    private func request(in environment: RunEnvironment) throws -> ImprovementRequest {
+        let isBudgeted = (noting.calls != nil || noting.tokens != nil) && model ?? from != nil
+        var request = ImprovementRequest(file: file ?? "", seconds: limit.time ?? ImprovementRequest.defaultSeconds, model: model)
         (request.by, request.calls, request.tokens) = (noting.by, noting.calls, noting.tokens)
         (request.teacher, request.notes) = (noting.teacher, noting.notes)
         (request.test, request.database, request.instruction, request.kind) = (job.test, job.database, instruction, job.kind)
@@ -117,6 +111,8 @@ struct ImproveCommand: AsyncParsableCommand {
         request.job = loggedJob
         request.verifier = judged.verifier
         request.rubric = judged.rubric
+        // A budget of calls or tokens is not to be cut short by a time limit that the user never chose.
+        if isBudgeted, limit.time == nil, try !request.asksTeacher(in: environment) { request.seconds = 86_400 }
         return request
     }
 
@@ -130,7 +126,8 @@ struct ImproveCommand: AsyncParsableCommand {
             + CommandPlaces.option("--teacher-key-file", noting.teacherKey.teacherKeyFile) + store.repeated + models.repeated
         let tellOfEnd: @Sendable () -> Void = {
             let early =
-                command.asking.ask == nil ? "stopped before any work" : "stopped; your answers are kept, and the same command continues"
+                command.asking.ask == nil && (command.noting.teacher == nil || command.noting.by == .notes)
+                ? "stopped before any work" : "stopped; your answers are kept, and the same command continues"
             console.note(id.value.map { "stopped; resume with: autodidact improve --resume \($0)\(options)" } ?? early)
         }
         do {
@@ -140,7 +137,7 @@ struct ImproveCommand: AsyncParsableCommand {
                         resume, in: try command.store.openExisting(), environment: environment,
                         seconds: command.limit.time, calls: command.noting.calls, tokens: command.noting.tokens)
                 }
-                return try await command.request.run(
+                return try await command.request(in: environment).run(
                     environment: environment, began: { id.value = $0 }, store: { try command.store.open() })
             }
             try console.show(

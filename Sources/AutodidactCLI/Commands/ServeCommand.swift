@@ -49,9 +49,17 @@ struct ServeCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Answer only what a result of 'improve --sure' is sure of, and relay the rest to this model: openai+URL#MODEL.",
+            "Answer only what a result of 'improve --sure' is sure of, and relay the rest to this model: openai+URL#MODEL. With "
+                + "--learn it learns from that model's answers, and starts from nothing unless a result is named.",
             valueName: "model"))
     var fallback: String?
+
+    @Option(
+        help: ArgumentHelp(
+            "With --learn, the share of the answers that must be certified to be right: of each model before --fallback, and of the "
+                + "memory's answers by meaning. (default with --fallback: that of the result, or 95%)", valueName: "share"),
+        transform: Share.read)
+    var sure: Double?
 
     @Option(help: ArgumentHelp("The model's name for clients. (default: the run's id, or the last part of the model's name)"))
     var name: String?
@@ -123,6 +131,8 @@ struct ServeCommand: AsyncParsableCommand {
         (request.ownerToken, request.allowedOrigins) = (try server.ownerToken(learns: learning.isOn), server.origins)
         (request.embeddings, request.solver, request.notes, request.backendSettings) = (embeddings, solver, notes, backend)
         request.fallback = fallback
+        request.sure = sure
+        if fallback != nil && learning.window == nil { request.learning?.window = LearningRequest.takeoverWindow }
         request.adapters = adapters.compactMap(NamedAdapter.init(parsing:))
         request.attempts = attempts.request(check: self.solver.attemptCheck)
         if isSolved && !learning.isOn {
@@ -136,6 +146,7 @@ struct ServeCommand: AsyncParsableCommand {
 
     private var source: ServeRequest.Source {
         if let model { return .model(model, adapter: unnamedAdapters.first) }
+        if let fallback, runName == nil, learning.isOn { return .model(fallback) }
         return runName.map(ServeRequest.Source.runOrModel) ?? .run("last")
     }
 
@@ -152,7 +163,7 @@ struct ServeCommand: AsyncParsableCommand {
                 ?? "conversation \(server.conversation), context \(server.context), \(server.sequences) sequences together, "
                 + "precision \(precision)"
             console.note("serving '\(server.model)' at \(server.address) (\(server.winner ?? details))")
-            if server.sure != nil { console.note("requests that it is not sure of are \(details)") }
+            if server.sure != nil && server.winner != nil { console.note("requests that it is not sure of are \(details)") }
             if let names = server.adapters { console.note("adapters: \(names.joined(separator: ", "))") }
             if let notes = server.notes { console.note("prompts get \(notes)") }
             if let name = server.embeddings { console.note("embedding with '\(name)'") }

@@ -50,7 +50,8 @@ struct LearningOptions: ParsableArguments {
     @Option(
         name: .customLong("learn-from"),
         help: ArgumentHelp(
-            "How many of the newest lessons a run trains on. (default: \(defaults.window))", valueName: "lessons"),
+            "How many of the newest lessons a run trains on. (default: \(defaults.window), with --fallback "
+                + "\(LearningRequest.takeoverWindow))", valueName: "lessons"),
         transform: WholeNumber.reader(1...CountLimits.items))
     var window: Int?
 

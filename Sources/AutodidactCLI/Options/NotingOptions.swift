@@ -17,11 +17,15 @@ struct NotingOptions: ParsableArguments {
     var calls: Int?
 
     @Option(
-        help: ArgumentHelp("Most tokens of all prompts and responses. With this or --calls, --time defaults to a day.", valueName: "n"),
+        help: ArgumentHelp(
+            "Most tokens of all prompts and responses. With this or --calls, notes have a day unless --time is given.", valueName: "n"),
         transform: WholeNumber.reader(1...1_000_000_000_000))
     var tokens: Int?
 
-    @Option(help: ArgumentHelp("The model that writes notes from the failures. (default: the model itself)", valueName: "model"))
+    @Option(
+        help: ArgumentHelp(
+            "For training, the model that answers the rows without an answer, within --calls and outside --time. For notes, the model "
+                + "that writes them from the failures. (default for notes: the model itself)", valueName: "model"))
     var teacher: String?
 
     @OptionGroup var teacherKey: TeacherKeyOptions

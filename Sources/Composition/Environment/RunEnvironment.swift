@@ -1,7 +1,7 @@
 public import Autodidact
 public import RunStore
 public import Systems
-import TaskLibrary
+package import TaskLibrary
 public import Tensors
 
 /// The environment of a request: model folders, cores, API keys, clock and the receiver of notes.
@@ -32,6 +32,8 @@ public struct RunEnvironment: Sendable {
     package var frontEnd: (any FrontEnd)?
     /// An encoder that is open already, for a run whose `recipe.embeddings` names it.
     package var labelEncoder: LabelEncoder?
+    /// The answers that the teacher of an improvement has given to its rows.
+    package var teacherAnswers: TeacherAnswers?
     /// Opens the store whose runs may be named as models; it returns nil if there is none.
     package var openStore: @Sendable () throws -> RunStore? = { nil }
 

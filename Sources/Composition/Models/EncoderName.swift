@@ -24,12 +24,12 @@ extension RunEnvironment {
     /// Fetches the encoder that `--embeddings` names, or else those that suit a job; one of these that cannot be had is reported.
     ///
     /// - Throws: `BadInput` if the named one cannot be used; `CancellationError`.
-    package func encoders(for job: Job, codec: AnswerCodec, named: String?) async throws -> [EncoderSource] {
+    package func encoders(for job: Job, codec: AnswerCodec, named: String?, onlyFirst: Bool = false) async throws -> [EncoderSource] {
         if named == HashedWordEncoder.name { return [] }
         let texts = job.answered(.train).map { codec.texts(in: $0.prompt).joined(separator: " ") }
         var sources: [EncoderSource] = []
         var failures: [String] = []
-        for name in named.map({ [$0] }) ?? EncoderChoice.names(for: texts, kind: codec.kind) {
+        for name in named.map({ [$0] }) ?? EncoderChoice.names(for: texts, kind: codec.kind) where !onlyFirst || sources.isEmpty {
             do {
                 guard let folder = try await EncoderName(name, on: try shelf()).checkpoint(in: self) else {
                     failures.append("an encoder at an endpoint cannot be trained or exported; name a folder or a model of the hub")

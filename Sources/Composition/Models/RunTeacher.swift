@@ -20,14 +20,18 @@ package struct RunTeacher: Sendable {
         }
     }
 
-    /// Reads the model or connects to it, and refuses prompts of the task that it has no room for.
+    /// Reads the model or connects to it, under the host's budget.
+    package func policy(settings: BackendSettings, host: ProgramHost) async throws -> any Policy {
+        host.budgeted(try await MeasuredPolicy(resolved, as: .teacher, settings: settings, host: host).policy, of: model)
+    }
+
+    /// The same, and refuses prompts of the task that it has no room for.
     ///
     /// - Parameter instruction: The system message of questions that have none of their own; empty for none.
     package func policy(
         for task: OpenedTask, levels: [Int], instruction: String, settings: BackendSettings, host: ProgramHost
     ) async throws -> any Policy {
-        let policy = try await MeasuredPolicy(resolved, as: .teacher, settings: settings, host: host).policy
-        let paid = host.budgeted(policy, of: model)
+        let paid = try await policy(settings: settings, host: host)
         // A run is prompted with its own instruction.
         let instructed = instruction.isEmpty || resolved.run != nil ? paid : InstructedPolicy(wrapped: paid, instruction: instruction)
         try task.checkPrompts(for: instructed, levels: levels)

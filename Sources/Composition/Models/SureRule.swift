@@ -1,5 +1,7 @@
 package import Autodidact
 import Foundation
+import TaskLibrary
+import Texts
 
 /// The rule by which a model is sure of an answer: its probability reaches a certified threshold, and its prompt is not novel.
 package struct SureRule: Sendable, Hashable, Codable {
@@ -16,9 +18,12 @@ package struct SureRule: Sendable, Hashable, Codable {
     }
 
     /// Whether a response of this probability is sure.
-    package func isSure(ofProbability probability: Double, for question: AskedConversation) -> Bool {
-        threshold.map { probability >= $0 } == true && !novelty.isNovel(question.transcript)
+    package func isSure(of response: String, probability: Double, for question: AskedConversation) -> Bool {
+        threshold.map { probability >= $0 } == true && !novelty.isNovel(question.transcript, answeredWith: response)
     }
+
+    /// Whether any response to a question could be sure.
+    package func admits(_ question: AskedConversation) -> Bool { !novelty.isNovel(question.transcript) }
 }
 
 /// Detects prompts that are unlike the training rows, on which a model's confidence means little.
@@ -29,22 +34,26 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
     private let terms: Set<UInt32>
     /// The highest novelty that passes.
     private let limit: Double
+    /// The same if the response finds nothing, as a model confidently does in a text on any other topic; nil in earlier releases.
+    private let limitOfEmpty: Double?
 
-    /// The share of the validation rows that passes.
-    private static let passingShare = 0.99
+    /// The shares of the validation rows that pass these limits.
+    private static let passingShares = (all: 0.99, empty: 0.85)
     /// The known terms that each prompt is credited with, so that one rare name in a short prompt does not set the limit.
     private static let smoothing = 4
     /// The most frequent terms are kept, which bounds the stored form at about a megabyte.
     private static let mostTerms = 200_000
 
-    private enum CodingKeys: CodingKey { case terms, limit }
+    private enum CodingKeys: CodingKey { case terms, limit, limitOfEmpty }
 
     package init(training: [String], validation: [String]) {
         let counts = training.flatMap(Self.terms).tally
         let known = Set(counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(Self.mostTerms).map(\.key))
         let novelties = validation.compactMap { Self.novelty(of: $0, beside: known) }.sorted()
+        func quantile(_ share: Double) -> Double { novelties.dropFirst(Int(share * Double(novelties.count))).first ?? 0 }
         terms = known
-        limit = novelties.dropFirst(Int(Self.passingShare * Double(novelties.count))).first ?? 0
+        limit = quantile(Self.passingShares.all)
+        limitOfEmpty = quantile(Self.passingShares.empty)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -52,6 +61,7 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
         let bytes = [UInt8](try container.decode(Data.self, forKey: .terms))
         terms = Set(stride(from: 0, to: bytes.count - 3, by: 4).map { bytes[$0..<$0 + 4].reduce(0) { $0 << 8 | UInt32($1) } })
         limit = try container.decode(Double.self, forKey: .limit)
+        limitOfEmpty = try container.decodeIfPresent(Double.self, forKey: .limitOfEmpty)
     }
 
     /// Encodes the hashes in ascending order, each as four bytes with the highest first.
@@ -60,9 +70,23 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
         let bytes: [UInt8] = terms.sorted().flatMap { term in [24, 16, 8, 0].map { (shift: UInt32) in UInt8(term >> shift & 0xFF) } }
         try container.encode(Data(bytes), forKey: .terms)
         try container.encode(limit, forKey: .limit)
+        try container.encodeIfPresent(limitOfEmpty, forKey: .limitOfEmpty)
     }
 
-    package func isNovel(_ prompt: String) -> Bool { Self.novelty(of: prompt, beside: terms) ?? .infinity > limit }
+    /// - Parameter response: Nil for the laxest limit.
+    package func isNovel(_ prompt: String, answeredWith response: String? = nil) -> Bool {
+        let isEmpty = response == PassageVerifier.noAnswer || response.flatMap { try? JSONNode.read($0) }.map(Self.isEmpty) == true
+        return Self.novelty(of: prompt, beside: terms) ?? .infinity > (isEmpty ? limitOfEmpty ?? limit : limit)
+    }
+
+    /// Whether a value holds nothing but empty lists, objects and texts, and null.
+    private static func isEmpty(_ value: JSONNode) -> Bool {
+        switch value {
+        case .array(let elements): elements.allSatisfy(isEmpty)
+        case .object(let members): members.values.allSatisfy(isEmpty)
+        default: value == .null || value == .string("")
+        }
+    }
 
     /// Nil for a prompt without any known term.
     private static func novelty(of prompt: String, beside known: Set<UInt32>) -> Double? {

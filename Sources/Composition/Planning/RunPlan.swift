@@ -181,7 +181,9 @@ extension RunRequest {
             }
             try await programs.prepare(judging: asked.task)
             let conversation = policy.conversation.format
-            var composed = try await protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs) {
+            let chats =
+                model.isStandIn ? false : try await asked.protectsGeneralAnswers(of: policy, askedAs: conversation.name, tell: notify)
+            var composed = try await protectingRefusals(in: asked, taught: model.taughtTasks, programs: programs, chats: chats) {
                 if !model.isStandIn { return try await policy.refusesHarm(askedAs: conversation.name, tell: notify) }
                 if conversation != .plain { try await noteRefusals(in: asked, programs: programs) }
                 return false

@@ -96,10 +96,11 @@ package struct RunSetup: Sendable {
         if voted != nil { try await programs.prepare(backend: answered.backend) }
         let (policy, conversation) = (trained.policy, trained.conversation)
         let responses = try await answered.gatherResponses(for: trained, in: store, host: programs)
+        let chats = try await answered.protectsGeneralAnswers(of: policy, askedAs: conversation, tell: notify)
         let protected =
             answered.isJudging
             ? answered
-            : try await request.protectingRefusals(in: answered, taught: trained.taughtTasks, programs: programs) {
+            : try await request.protectingRefusals(in: answered, taught: trained.taughtTasks, programs: programs, chats: chats) {
                 try await policy.refusesHarm(askedAs: conversation, tell: notify)
             }
         composed = try protected.resolved(conversation: conversation)

@@ -22,10 +22,11 @@ package struct PreparedJob: Sendable {
     private let givenInstruction: String?
     private let isAtEndpoint: Bool
 
-    /// The most characters of labels that the system message lists, and the most of a schema.
+    /// The most characters of labels that the system message lists.
     ///
     /// A model at an endpoint cannot be held to the labels, so it gets a longer list.
-    private static let longestLabelList = (trained: 200, atEndpoint: 4_000), longestSchema = 4_000
+    package static let longestLabelList = (trained: 200, atEndpoint: 4_000)
+    private static let longestSchema = 4_000
 
     private static let queryRequest = "Answer with one SQLite query."
 
@@ -39,13 +40,7 @@ package struct PreparedJob: Sendable {
         let database = try files.database.map { try OpenedDatabase(path: $0) }
         let (kind, options) = try reading.readerOptions(for: request, host: host)
         let own = options.verifier == nil ? nil : try request.rowVerifier(programs: host)
-        let batchFiles = files.batchFiles
-        func read(_ path: String) throws -> JobReader.File {
-            guard path == request.name, !batchFiles.isEmpty else {
-                return (path, try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path))
-            }
-            return (path, Array(try batchFiles.map { try OpenedTask.bytes(of: $0) }.joined(separator: [UInt8(ascii: "\n")])))
-        }
+        let read = files.read
         let reader =
             if let harness = request.harness {
                 try await JobReader(
@@ -138,7 +133,8 @@ package struct PreparedJob: Sendable {
         return text.trimmingPrefix(card.job.columns.system ?? "").description.replacing(listing(card.job.labels), with: "")
     }
 
-    private static func listing(_ labels: [String]) -> String { "Answer with one of: \(labels.joined(separator: ", "))." }
+    /// The sentence that tells a model its labels.
+    package static func listing(_ labels: [String]) -> String { "Answer with one of: \(labels.joined(separator: ", "))." }
 
     /// Gives rows without an answer the labels of a file of answers; a label that the job lacks is added to it.
     package mutating func add(_ answers: [KeptAnswer], from path: String) {
@@ -255,5 +251,24 @@ package struct PreparedJob: Sendable {
         let prompts = Set(tooLong.map(\.prompt))
         job.rows.removeAll { prompts.contains($0.prompt) }
         return limit
+    }
+}
+
+extension OpenRows {
+    /// Reads the rows of a request as `PreparedJob` will.
+    package init(_ request: TaskRequest, learned: String?, seconds: Double) throws {
+        let files = try JobFiles(of: request)
+        guard files.database == nil else { throw BadInput("--teacher is not shown the tables of a database; leave one of them out") }
+        try self.init(
+            try files.read(files.rows), test: try (files.test ?? files.foundTests.first).map(files.read), fields: request.fields,
+            learned: learned, seconds: seconds)
+    }
+}
+
+extension JobFiles {
+    /// The content of one of the files; a journal and a folder of batches are read as a log.
+    fileprivate func read(_ path: String) throws -> JobReader.File {
+        guard path == rows, !batchFiles.isEmpty else { return (path, try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path)) }
+        return (path, Array(try batchFiles.map { try OpenedTask.bytes(of: $0) }.joined(separator: [UInt8(ascii: "\n")])))
     }
 }

@@ -17,6 +17,8 @@ package struct TaskReading: Sendable {
     package var loggedJob: Int?
     /// Whether the requests of a log lose their constant text, since weights are trained on them.
     package var removesTemplate = false
+    /// A teacher's answers to rows that have none.
+    package var taught: TeacherAnswers?
     /// The time limit of the whole work; nil for none.
     package var seconds: Double?
     /// Whether the file is only measured on.
@@ -104,6 +106,7 @@ package struct TaskReading: Sendable {
         options.isTestOnly = isTestOnly
         options.seconds = seconds
         options.loggedJob = loggedJob
+        options.taught = taught
         options.removesTemplate = removesTemplate
         guard let job = recognised else { return (kind, options) }
         let isSameKind = kind == nil || kind == job.kind

@@ -28,6 +28,8 @@ struct EntryGroup: Sendable {
     private(set) var entries: [Entry] = []
     /// The thresholds, and the largest key whose insertion or removal changes the sample.
     private var calibration: (thresholds: Thresholds, lastKey: UInt64)?
+    /// The certified rule, and the changes that it outlasts.
+    private var certification: (rule: CertifiedRule, changes: Int)?
 
     private static let sampleSize = 1024
     private static let probeCount = 256
@@ -64,7 +66,16 @@ struct EntryGroup: Sendable {
         return thresholds
     }
 
+    /// Returns the certified rule, which is renewed once a twentieth of the entries have changed.
+    mutating func rule(for accuracy: Double, on scale: SimilarityScale) -> CertifiedRule {
+        if let certification, certification.changes >= 0 { return certification.rule }
+        let rule = CertifiedRule(accuracy: accuracy, for: entries, on: scale)
+        certification = (rule, entries.count / 20)
+        return rule
+    }
+
     private mutating func invalidateCalibration(for entry: Entry) {
+        certification?.changes -= 1
         if let calibration, entry.key <= calibration.lastKey { self.calibration = nil }
     }
 

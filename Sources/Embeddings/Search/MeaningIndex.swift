@@ -1,6 +1,6 @@
 /// Questions with their answers, searched by the meaning of a new question.
 ///
-/// A result depends only on the entries of the groups that the search names, not on the order of insertions and removals.
+/// Under the fixed rule, a result depends only on the entries of the groups that the search names, not on their order.
 /// Similarities and thresholds are cosines of the encoder. Every vector must have `scale.dimension` components.
 package struct MeaningIndex: Sendable {
     /// An entry near the question.
@@ -19,14 +19,22 @@ package struct MeaningIndex: Sendable {
         package let threshold: Float
         /// The nearest entries, nearest first; ties go to the earlier group, then to the smaller id.
         package let neighbours: [Neighbour]
+        /// Whether an accuracy was asked for, and the nearest entry's group cannot certify it.
+        package var isUncertified = false
     }
 
     package let scale: SimilarityScale
+    private let accuracy: Double?
     private var groups: [GroupName: EntryGroup] = [:]
     private var places: [Int64: (group: GroupName, slot: Int)] = [:]
 
     /// Creates an empty index.
-    package init(scale: SimilarityScale) { self.scale = scale }
+    ///
+    /// - Parameter accuracy: The share of the matches that is certified to be right; nil for the fixed rule.
+    package init(scale: SimilarityScale, accuracy: Double? = nil) {
+        self.scale = scale
+        self.accuracy = accuracy
+    }
 
     /// The number of entries in all groups.
     package var count: Int { places.count }
@@ -55,11 +63,23 @@ package struct MeaningIndex: Sendable {
         precondition(vector.count == scale.dimension, "the vector is not from the index's encoder")
         precondition(neighbours >= 0, "the number of neighbours is negative")
         let (scale, names) = (scale, names.map { GroupName($0.utf8) })
-        let thresholds = names.map { groups[$0]?.thresholds(on: scale) ?? EntryGroup.Thresholds() }
         let hits = nearest(max(neighbours, MatchRule.candidateCount), to: QuantizedVector(vector), in: names)
         let found = hits.map {
             Neighbour(id: $0.entry.id, similarity: $0.cosine, isExample: scale.scaled($0.cosine) >= SimilarityScale.related)
         }
+        if let accuracy, let nearest = hits.first, let rule = groups[names[nearest.rank]]?.rule(for: accuracy, on: scale) {
+            // The entry of a narrower audience, such as a user's own correction, is not outvoted.
+            let isContested = hits.contains {
+                $0.rank < nearest.rank && $0.entry.answer != nearest.entry.answer
+                    && scale.scaled($0.cosine) > scale.scaled(nearest.cosine) - SimilarityScale.margin
+            }
+            let voters = hits.prefix(MatchRule.candidateCount).map { (scale.scaled($0.cosine), $0.entry) }
+            let match = isContested ? nil : rule.match(for: question, among: voters)
+            return Result(
+                match: found.first { $0.id == match?.id }, threshold: scale.cosine(of: rule.leastSimilarity),
+                neighbours: Array(found.prefix(neighbours)), isUncertified: rule.threshold == nil)
+        }
+        let thresholds = names.map { groups[$0]?.thresholds(on: scale) ?? EntryGroup.Thresholds() }
         let related = hits.prefix(min(MatchRule.candidateCount, found.count(where: \.isExample)))
         let match = QuestionTerms(question).flatMap { asked in
             let candidates = related.compactMap { hit in

@@ -32,11 +32,13 @@ actor MeaningSearch {
     static let awaited = 4096
 
     /// Loads the stored embeddings of this encoder, and computes the first of the missing ones.
-    init(_ encoder: any SentenceEncoder, writer: JournalWriter, changes: Changes, isPrivate: Bool) async throws {
+    ///
+    /// - Parameter sure: The share of the answers by meaning that is certified to be right; nil for the fixed rule.
+    init(_ encoder: any SentenceEncoder, writer: JournalWriter, changes: Changes, isPrivate: Bool, sure: Double? = nil) async throws {
         (self.encoder, self.writer, self.changes, self.isPrivate) = (encoder, writer, changes, isPrivate)
         let references = try await encoder.embeddings(of: SimilarityScale.referenceSentences)
         let scale = try SimilarityScale(referenceVectors: references.map(\.vector))
-        index = MeaningIndex(scale: scale)
+        index = MeaningIndex(scale: scale, accuracy: sure)
         try writer.store.keepEmbeddings(of: "\(encoder.identity) \(scale.dimension)")
         let embedded = try writer.store.entryIDs(embedded: true)
         for start in stride(from: 0, to: embedded.count, by: Self.awaited) { try load(Array(embedded[start...].prefix(Self.awaited))) }

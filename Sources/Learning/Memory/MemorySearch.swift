@@ -25,6 +25,7 @@ final class MemorySearch: Sendable {
     private let notify: @Sendable (String) -> Void
     /// The last failure of the search, and the untried entries that requests could have used as examples.
     private let state = Mutex<(fault: (message: String, time: ContinuousClock.Instant)?, wanted: [MemoryEntry.ID])>((nil, []))
+    private let hasToldOfSure = Atomic(false)
 
     /// The most examples in a prompt, and the entries that are read to find them.
     private static let most = (examples: 4, neighbours: 16)
@@ -73,6 +74,9 @@ final class MemorySearch: Sendable {
                 nearest: alike.map { .init($0, similarity: nil) }, similar: alike.filter { $0.isLike(topic.question) && !$0.hasCalls })
         }
         state.withLock { $0.fault = nil }
+        if result.isUncertified && !hasToldOfSure.exchange(true, ordering: .relaxed) {
+            notify("note: some entries cannot certify --sure, and so answer only their own wording; add wordings, or ask for less")
+        }
         var found = Finding(threshold: Double(result.threshold))
         func entry(_ id: MemoryEntry.ID) throws -> MemoryEntry? { try store.entry(id).flatMap { meanings.isSearched($0) ? $0 : nil } }
         if let match = result.match, let near = try entry(match.id) {

@@ -3,7 +3,7 @@ import Composition
 import Foundation
 import RunStore
 
-/// A JSON file of a server that learns notes.
+/// A JSON file of a server that learns.
 struct NoteFile<Content: Codable> {
     private let url: URL
 

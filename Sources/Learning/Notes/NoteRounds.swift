@@ -125,12 +125,14 @@ struct NoteRounds: LearningRounds {
         }
     }
 
-    mutating func conclude(_ round: LearningRound, promoted: RunOverview?, in store: UseStore) throws -> String? {
+    mutating func decision(on round: LearningRound, run: RunOverview?, in store: UseStore) throws -> RoundDecision? {
+        guard let run, var decision = try RoundDecision(of: run, in: runs) else { return nil }
         let scope = try scope(of: round).read()
         try note(scope.audience, learnedAt: round.opened)
-        guard let promoted else { return nil }
-        let section = NoteVersions.Section(text: try runs.notebook(of: promoted.id).text, sources: scope.sources)
-        return try versions.add(section, for: scope.audience, in: store)
+        if decision.result == nil { return decision }
+        let section = NoteVersions.Section(text: try runs.notebook(of: run.id).text, sources: scope.sources)
+        decision.result = try versions.add(section, for: scope.audience, in: store)
+        return decision
     }
 
     mutating func fail(_ round: LearningRound, in store: UseStore) throws { failed[try scope(of: round).read().audience] = round.opened }

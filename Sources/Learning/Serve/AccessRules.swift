@@ -19,6 +19,9 @@ extension ServeRequest {
                 + "--private-memory keeps it to its 'user'"
         let learned =
             switch (learning.method?.writesNotes ?? false, learning.isPrivate) {
+            case (_, true) where fallback != nil: "no model is trained on users' requests"
+            case _ where fallback != nil:
+                "the local model answers everybody who sends its job's requests, and learns from the fallback's answers and all corrections"
             case _ where learning.method == .rewrites:
                 "a wording with which several users succeeded is answered in the place of others' questions, under the same system message"
             case (false, true): "the weights answer everybody, and learn only from the owner's entries that name no user"
@@ -32,7 +35,8 @@ extension ServeRequest {
             ownerToken == nil
             ? "\(clients) can read and edit the whole memory, and roll back; --owner-token-file keeps that to the owner"
             : "only the owner's token can read or edit the memory, or roll back"
-        let sent = learning.method == .rewrites ? "requests and notes" : "requests, notes and the lessons of rounds"
+        let sent =
+            fallback != nil ? "requests" : learning.method == .rewrites ? "requests and notes" : "requests, notes and the lessons of rounds"
         let relayed = upstream.map { ["\(sent) are sent to \($0)"] } ?? []
         let endpoint =
             embeddings?.hasPrefix(OpenAIAddress.prefix) == true && learning.usesMemory

@@ -12,6 +12,34 @@ import Texts
 
 /// A served model with its journal, its learner, and the weights or notes that it learns.
 struct LearningServer: Sendable {
+    /// The store of a server, with the lock that keeps other learners out.
+    struct OpenedStore {
+        let runs: RunStore
+        let lock: LearningLock
+        let use: UseStore
+
+        init(_ runs: RunStore) throws {
+            self.runs = runs
+            lock = try LearningLock(in: runs)
+            try runs.restrictToOwner(withFolders: [LessonFiles.folderName, ServedFolders.folderName, RunStore.tasksName])
+            use = try UseStore(folder: runs.folder)
+        }
+    }
+
+    /// The parts that depend on the way of learning.
+    struct Parts {
+        let rounds: any LearningRounds
+        /// The model's name for clients, and the URL of the API that requests are relayed to.
+        let name: String
+        let upstream: String?
+        var runsRounds = true
+        var local: (model: ServedModel, engine: EngineSwitch)?
+        var notes: ServedNotes?
+        /// The task that judges answers.
+        var task: OpenedTask?
+        var continuedJob: JobCard?
+    }
+
     /// The local model that this store served last, with the switch that routes requests to promoted weights; nil for a relay.
     let local: (model: ServedModel, engine: EngineSwitch)?
     /// The served notes; nil if weights are learned.
@@ -31,12 +59,11 @@ struct LearningServer: Sendable {
         programs: ProgramHost, store openStore: () throws -> RunStore
     ) async throws {
         let environment = programs.environment
-        let clock = environment.world.clock
-        notify = environment.notify
+        let notify = environment.notify
         let task = try await Self.task(learning.task, for: source, host: programs)
         let card = try source.card()
         let verifier: String? = (task?.rows as? JobTask)?.job.header.verifierName ?? task?.file?.verifier
-        continuedJob = task == nil || verifier == card?.job.verifierName ? card : nil
+        let continuedJob = task == nil || verifier == card?.job.verifierName ? card : nil
         try await programs.prepare(judging: task)
         if let note = task?.note { notify(note) }
         // A server that rewrites requests starts no rounds, but still serves, rolls back and purges the results of earlier ones.
@@ -49,14 +76,39 @@ struct LearningServer: Sendable {
         if task != nil {
             try source.notebook?.checkIsFree(ofEvaluationsOf: run.family, settings: run.settings, file: request.notes ?? source.name)
         }
-        let runs = try openStore()
-        let lock = try LearningLock(in: runs)
-        try runs.restrictToOwner(withFolders: [LessonFiles.folderName, ServedFolders.folderName, RunStore.tasksName])
-        var use = try UseStore(folder: runs.folder)
+        let store = try OpenedStore(try openStore())
         let subject = try await LearningSubject(
-            source, of: request, plan: plan, format: format, runs: runs, use: use, environment: environment)
-        (local, notes) = (subject.local, subject.notes)
-        var rounds = subject.rounds
+            source, of: request, plan: plan, format: format, runs: store.runs, use: store.use, environment: environment)
+        if runsRounds && subject.notes == nil && plan.protectsNothing {
+            notify(
+                "note: of the model's other skills, the gate tests only refusals and short everyday answers, if it gives any; try the "
+                    + "model after a promotion, and roll back if it got worse")
+        }
+        if runsRounds, let endpoint = source.endpoint {
+            notify(
+                "note: \(counted(plan.lessons, "new lesson")) start a round of at most \(learning.calls ?? LearningRequest.defaultCalls) "
+                    + "calls to \(endpoint.address.url); --learn-after and --learn-calls change that")
+        }
+        let parts = Parts(
+            rounds: subject.rounds, name: request.name ?? source.name, upstream: source.endpoint?.address.url, runsRounds: runsRounds,
+            local: subject.local, notes: subject.notes, task: task, continuedJob: continuedJob)
+        try await self.init(request, learning: learning, parts: parts, store: store, encoder: encoder, environment: environment)
+    }
+
+    /// Opens the journal, the memory and the learner.
+    init(
+        _ request: ServeRequest, learning: LearningRequest, parts: Parts, store: OpenedStore, encoder: (any SentenceEncoder)?,
+        environment: RunEnvironment
+    ) async throws {
+        let clock = environment.world.clock
+        let task = parts.task
+        let runs = store.runs
+        var use = store.use
+        var rounds = parts.rounds
+        notify = environment.notify
+        local = parts.local
+        notes = parts.notes
+        continuedJob = parts.continuedJob
         if let round = try use.openRound(), try !rounds.continues(round, in: use) {
             let reason = "the server was started with other notes, or learns in another way"
             try use.end(round.number, outcome: "given up", reason: reason, at: clock.secondsSince1970(), serving: nil)
@@ -65,25 +117,19 @@ struct LearningServer: Sendable {
             notify("note: the served weights may have learned from users before --private-memory; a rollback removes that")
         }
         if learning.isPrivate { try rounds.dropForgotten(in: use) }
-        if runsRounds && notes == nil && plan.protectsNothing {
-            notify("note: the gate does not test the model's other skills; try the model after a promotion, and roll back if it got worse")
-        }
-        if runsRounds, let endpoint = source.endpoint {
-            notify(
-                "note: \(counted(plan.lessons, "new lesson")) start a round of at most \(learning.calls ?? LearningRequest.defaultCalls) "
-                    + "calls to \(endpoint.address.url); --learn-after and --learn-calls change that")
-        }
         let changes = MeaningSearch.Changes(), encoder = learning.usesMemory ? encoder : nil
         if encoder != nil { use.observer = changes.note }
         let writer = JournalWriter(use)
         var meanings: MeaningSearch?
-        if let encoder { meanings = try await MeaningSearch(encoder, writer: writer, changes: changes, isPrivate: learning.isPrivate) }
+        if let encoder {
+            meanings = try await MeaningSearch(encoder, writer: writer, changes: changes, isPrivate: learning.isPrivate, sure: request.sure)
+        }
         let search = MemorySearch(writer, isPrivate: learning.isPrivate, meanings: meanings, notify: notify)
         let throttle = TrainingThrottle()
         // A job cannot look up a question, but its table can.
         let table = (task?.rows as? JobTask)?.table
         journal = LiveJournal(
-            search, model: request.name ?? source.name, access: request.accessRules(upstream: source.endpoint?.address.url),
+            search, model: parts.name, access: request.accessRules(upstream: parts.upstream),
             recalls: learning.usesMemory, throttle: throttle,
             clock: clock,
             answers: { response, question in
@@ -98,9 +144,9 @@ struct LearningServer: Sendable {
         // Notes have examples of their own, which the gate has tested.
         let trial = learning.usesMemory && notes == nil ? local.map { MemoryTrial(search, engine: $0.engine) } : nil
         learner = Learner(
-            journal, runs: runs, lock: lock, rounds: rounds, runsRounds: runsRounds, throttle: throttle, trial: trial,
+            journal, runs: runs, lock: store.lock, rounds: rounds, runsRounds: parts.runsRounds, throttle: throttle, trial: trial,
             environment: environment)
-        if !runsRounds {
+        if !parts.runsRounds {
             journal.attach(LiveRewrites(writer, log: try RewriteLog(folder: runs.folder)))
             try await journal.rewrites?.mine(at: journal.now)
         }

@@ -20,7 +20,7 @@ protocol BackgroundRun: Sendable {
 }
 
 /// The way in which a background run ended.
-struct RunOutcome: Sendable {
+struct RunOutcome: Error {
     /// The error message; nil if the run finished, or was interrupted and can be resumed.
     let failure: String?
     /// Whether a signal killed it, as the system does if memory is short.
@@ -36,14 +36,20 @@ enum TrainingWork: Sendable {
 
     /// Returns the arguments with which the program `autodidact` does this work.
     func arguments(in store: RunStore, environment: RunEnvironment) -> [String] {
-        var arguments: [String]
         switch self {
-        case .start(let request): arguments = ["run"] + request.arguments
-        case .resume(let run): arguments = ["run", "--resume", run]
+        case .start(let request): ["run"] + request.arguments + environment.childOptions(store: store)
+        case .resume(let run): ["run", "--resume", run] + environment.childOptions(store: store)
         }
-        if let folder = environment.modelsFolder { arguments += ["--models", folder] }
-        if environment.cores.count < Cores.all.count { arguments += ["--cores", "\(environment.cores.count)"] }
-        if let file = environment.judgeKeyFile { arguments += ["--judge-key-file", file] }
+    }
+}
+
+extension RunEnvironment {
+    /// The options with which a child process works as this one does.
+    func childOptions(store: RunStore) -> [String] {
+        var arguments: [String] = []
+        if let modelsFolder { arguments += ["--models", modelsFolder] }
+        if cores.count < Cores.all.count { arguments += ["--cores", "\(cores.count)"] }
+        if let judgeKeyFile { arguments += ["--judge-key-file", judgeKeyFile] }
         return arguments + ["--store", store.folder.path, "--json"]
     }
 }
@@ -69,6 +75,8 @@ final class InProcessRun: BackgroundRun {
             do {
                 try await work()
                 ending.outcome = RunOutcome(failure: nil)
+            } catch let outcome as RunOutcome {
+                ending.outcome = outcome
             } catch {
                 ending.outcome = RunOutcome(failure: Task.isCancelled ? nil : errorMessage(for: error))
             }

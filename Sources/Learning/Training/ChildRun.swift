@@ -50,6 +50,19 @@ final class ChildRun: BackgroundRun {
         await task.value
     }
 
+    /// Waits for the end of the run, which cancellation interrupts.
+    ///
+    /// - Throws: `CancellationError`, or the `RunOutcome` of a failure.
+    func finish() async throws {
+        await withTaskCancellationHandler {
+            await task.value
+        } onCancel: {
+            interrupt()
+        }
+        try Task.checkCancellation()
+        if let outcome, outcome.failure != nil { throw outcome }
+    }
+
     private static func run(_ command: [String], errors: FileHandle, signals: Signals) async throws -> TerminationStatus {
         defer { withExtendedLifetime(errors) {} }
         // In process groups of their own, neither process gets the terminal's Ctrl-C: the server decides when they end.

@@ -106,7 +106,7 @@ actor Learner {
     private func purgeFiles() async throws {
         guard let due = try journal.store.duePurge() else { return }
         var open = try journal.store.openRound()
-        if due.includesRound, let round = open {
+        if due.includesRound || rounds.readsAnswers, let round = open {
             await training?.end()
             training = nil
             if let run = try run(of: round) { try runs.deleteRun(run.id) }
@@ -158,13 +158,10 @@ actor Learner {
         }
         guard let round = try journal.store.openRound() else { return try begin() }
         let run = try learningRun(of: round)
-        switch run?.state {
-        case .finished?: try run.map { try conclude(round, $0) }
+        if let decision = try rounds.decision(on: round, run: run, in: journal.store) { return try conclude(round, decision) }
         // The run of a killed server ends soon.
-        case .running?: report("learns from \(counted(round.lessons, "lesson")), once another process has released the run")
-        case .interrupted?: try start(round, after: run)
-        case nil: try start(round, after: nil)
-        }
+        guard run?.state == .running else { return try start(round, after: run) }
+        report("learns from \(counted(round.lessons, "lesson")), once another process has released the run")
     }
 
     /// Returns a round's run and records it in the round; nil if the run committed nothing.
@@ -194,21 +191,20 @@ actor Learner {
         environment.notify("\(rounds.subject == "notes" ? "writing notes from" : "training on") \(counted(round.lessons, "lesson"))")
     }
 
-    /// Ends the round of a finished run, and serves the run's result if it was promoted.
-    private func conclude(_ round: LearningRound, _ run: RunOverview) throws {
-        let reason = try runs.generations(of: run.id).last?.decision.reason ?? "no generation was made"
-        let isBetter = try runs.lineage(of: run.id).baseHash != run.weightsHash
+    /// Ends a finished round, and serves its result if that was promoted.
+    private func conclude(_ round: LearningRound, _ decision: RoundDecision) throws {
+        let reason = decision.reason
         let now = clock.secondsSince1970()
-        if let result = try rounds.conclude(round, promoted: isBetter ? run : nil, in: journal.store) {
+        if let result = decision.result {
             try rounds.serve(result)
-            try journal.store.end(round.number, outcome: "promoted", reason: reason, at: now, serving: (result, run.id))
+            try journal.store.end(round.number, outcome: "promoted", reason: reason, at: now, serving: result, of: decision.run)
             try journal.store.tryMemoryAgain()
         } else {
             try journal.store.end(round.number, outcome: "refused", reason: reason, at: now, serving: nil)
         }
         try LessonFiles(folder: runs.folder).removeAll()
-        let outcome = isBetter ? "now serving" : "rejected"
-        environment.notify("\(outcome) the \(rounds.subject) of run \(run.id): \(PlainWords.sentence(reason))")
+        let outcome = decision.result == nil ? "rejected" : "now serving"
+        environment.notify("\(outcome) the \(rounds.subject) of \(decision.source): \(PlainWords.sentence(reason))")
     }
 
     private func end(_ round: LearningRound, failure: String) throws {

@@ -2,10 +2,13 @@ import Autodidact
 import RunStore
 import Texts
 
-/// The part of learning that depends on its subject, weights or notes: the input of a round, its run, and the use of its result.
+/// The part of learning that depends on its subject, such as weights or notes: the input of a round, its run, and the use of its result.
 protocol LearningRounds: Sendable {
-    /// The subject as a plural noun, for messages.
+    /// The subject as a noun, for messages.
     var subject: String { get }
+
+    /// Whether rounds read the server's answers, and not only lessons.
+    var readsAnswers: Bool { get }
 
     /// Opens a round and writes its files, if there are enough new lessons.
     mutating func open(in store: UseStore, at time: Double) throws -> RoundOpening
@@ -18,9 +21,9 @@ protocol LearningRounds: Sendable {
 
     /// Stores the result of a finished round; it may be called again for the same round after a crash.
     ///
-    /// - Parameter promoted: The round's run; nil if the gate refused its candidate.
-    /// - Returns: The identifier under which the result can be served; nil if nothing was promoted.
-    mutating func conclude(_ round: LearningRound, promoted: RunOverview?, in store: UseStore) throws -> String?
+    /// - Parameter run: The round's run in the server's store, if it has one.
+    /// - Returns: Nil if the round is not finished.
+    mutating func decision(on round: LearningRound, run: RunOverview?, in store: UseStore) throws -> RoundDecision?
 
     /// Lets the next attempt wait for further lessons, or for a restart of the server.
     mutating func fail(_ round: LearningRound, in store: UseStore) throws
@@ -30,6 +33,31 @@ protocol LearningRounds: Sendable {
 
     /// Removes the words of lessons that the store no longer has from all results, as far as that is possible.
     mutating func dropForgotten(in store: UseStore) throws
+}
+
+extension LearningRounds {
+    var readsAnswers: Bool { false }
+}
+
+/// The gate's decision on a round.
+struct RoundDecision {
+    /// The run or the round, for messages.
+    let source: String
+    let run: String?
+    let reason: String
+    /// The identifier under which the result can be served; nil if nothing was promoted.
+    var result: String?
+}
+
+extension RoundDecision {
+    /// The decision of a run, whose weights' hash is the result; nil unless it is finished.
+    init?(of run: RunOverview?, in runs: RunStore) throws {
+        guard let run, run.state == .finished else { return nil }
+        self.init(
+            source: "run \(run.id)", run: run.id,
+            reason: try runs.generations(of: run.id).last?.decision.reason ?? "no generation was made",
+            result: try runs.lineage(of: run.id).baseHash == run.weightsHash ? nil : run.weightsHash)
+    }
 }
 
 /// The result of an attempt to open a round.

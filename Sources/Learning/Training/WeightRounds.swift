@@ -57,10 +57,11 @@ struct WeightRounds: LearningRounds {
         return try plan.start(.start(request), of: round, in: runs, environment: environment)
     }
 
-    mutating func conclude(_ round: LearningRound, promoted: RunOverview?, in store: UseStore) throws -> String? {
+    mutating func decision(on round: LearningRound, run: RunOverview?, in store: UseStore) throws -> RoundDecision? {
+        guard let run, let decision = try RoundDecision(of: run, in: runs) else { return nil }
         failedWith = 0
-        if let promoted { try served.add(promoted, from: runs, recordsRows: plan.request.task.name != nil) }
-        return promoted?.weightsHash
+        if decision.result != nil { try served.add(run, from: runs, recordsRows: plan.request.task.name != nil) }
+        return decision
     }
 
     mutating func fail(_ round: LearningRound, in store: UseStore) throws { failedWith = try store.tally().waiting }

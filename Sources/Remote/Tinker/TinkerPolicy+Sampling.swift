@@ -60,8 +60,9 @@ extension TinkerPolicy {
             params: Sample.Params(
                 maxTokens: min(options.maximumTokens, contextLength - request.prompt.count),
                 // 30 bits: services take seeds of 31, and count them up for the samples of a request.
-                seed: Int(request.key("sample", 0).key >> 34), stop: text.stopTokens.sorted(), temperature: options.temperature,
-                topK: options.topK == 0 ? -1 : options.topK, topP: options.topP),
+                // One that does not may return equal samples for a seed (thinking-machines-lab/tinker-feedback, issue 79).
+                seed: traits.repeatsSamples ? Int(request.key("sample", 0).key >> 34) : nil, stop: text.stopTokens.sorted(),
+                temperature: options.temperature, topK: options.topK == 0 ? -1 : options.topK, topP: options.topP),
             modelPath: path, promptLogprobs: false)
     }
 

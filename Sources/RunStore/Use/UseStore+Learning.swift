@@ -69,16 +69,23 @@ extension UseStore {
     public func end(
         _ round: Int, outcome: String, reason: String, at time: Double, serving promoted: (weights: String, run: String)?
     ) throws(StoreError) {
+        try end(round, outcome: outcome, reason: reason, at: time, serving: promoted?.weights, of: promoted?.run)
+    }
+
+    /// The same for a result that may be of no run in the store.
+    package func end(_ round: Int, outcome: String, reason: String, at time: Double, serving promoted: String?, of run: String?)
+        throws(StoreError)
+    {
         try database.write("end a round of learning") { db in
             let current = try String.fetchOne(db, sql: "SELECT weights FROM served ORDER BY number DESC LIMIT 1") ?? ""
             try db.execute(
                 sql: "UPDATE learning_round SET closed = ?, outcome = ?, reason = ?, weights = ? WHERE number = ?",
-                arguments: [time, outcome, reason, promoted?.weights ?? current, round])
+                arguments: [time, outcome, reason, promoted ?? current, round])
             guard let promoted else { return }
             let before = try Int.fetchOne(db, sql: "SELECT max(number) FROM served")
             try db.execute(
                 sql: "INSERT INTO served (number, time, weights, run, before) VALUES (?, ?, ?, ?, ?)",
-                arguments: [(before ?? -1) + 1, time, promoted.weights, promoted.run, before])
+                arguments: [(before ?? -1) + 1, time, promoted, run, before])
         }
     }
 
@@ -137,7 +144,7 @@ extension UseStore {
         try serve(earlier, outcome: "rolled back", reason: "somebody asked for it", at: time)
     }
 
-    /// Notes that the owner has replaced the served notes; a rollback leads to them again.
+    /// Notes that the owner has replaced the served notes or model; a rollback leads to them again.
     package func replace(_ served: ServedWeights, by identifier: String, reason: String, at time: Double) throws(StoreError) {
         let next = ServedWeights(number: served.number + 1, weights: identifier, run: nil, before: served.number)
         try serve(next, outcome: "replaced", reason: reason, at: time)

@@ -104,6 +104,16 @@ extension UseStore {
         try read("read the answers") { try $0.db.rows("SELECT * FROM answer WHERE is_right IS NOT 0 ORDER BY key").map($0.answer(in:)) }
     }
 
+    /// The answers that a fallback gave, the oldest first, each with whether it is known to be wrong.
+    package func fallbackAnswers() throws(StoreError) -> [(answer: RecordedAnswer, isRefuted: Bool)] {
+        try read("read the answers") { editor in
+            let sql = "SELECT *, is_right IS 0 AS is_refuted FROM answer WHERE weights IN (?, ?) ORDER BY key"
+            return try editor.db.rows(sql, [FallbackMarks.relayed, FallbackMarks.sampled]).map {
+                (try editor.answer(in: $0), try reader($0).value("is_refuted"))
+            }
+        }
+    }
+
     /// Stores a user's feedback on a response, replacing that user's earlier feedback on it; a thumbs-down leaves a correction.
     ///
     /// - Parameter verdicts: The verdicts of the task's verifier; nil for any that it cannot give.

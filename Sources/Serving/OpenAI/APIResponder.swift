@@ -34,7 +34,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         journal: (any UseJournal)?, isLocal: Bool, options: ServerOptions
     ) {
         (self.source, self.model, self.bearer, self.limits, self.clock, self.journal) = (source, model, bearer, limits, clock, journal)
-        (page, self.options) = (WatchPage(bearer: bearer, isLocal: isLocal, origins: options.origins, notes: options.notes), options)
+        page = WatchPage(bearer: bearer, isLocal: isLocal, origins: options.origins, notes: options.notes, cascade: options.cascade)
+        self.options = options
     }
 
     /// Responds to a request; the task is cancelled if the client disconnects.
@@ -145,7 +146,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         var plan = try source.plan(asked, notebook: notes?.notebook, root: root)
         try source.checkProbabilities(for: asked, labels: options.labels)
         options.unenforced.add(plan.unenforcedKeywords)
-        let journaled: JournaledRequest? =
+        var journaled: JournaledRequest? =
             if let journal { try await JournaledRequest(asked, journal: journal, engine: source.engine, notes: notes) } else { nil }
         let started: StartedAnswer
         var author: Cascade.Author?
@@ -153,14 +154,18 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             // The memory has its calls in one form, whatever the model's is.
             plan.callParser = asked.tools.map { ToolCallParser($0, form: .tagged) }
             plan = plan.following(options, engine: nil)
+            options.cascade?.noteRemembered(at: clock.secondsSince1970())
+            author = options.cascade.map { _ in .memory }
             started = StartedAnswer(
                 ticket: known.ticket,
                 solved: asked.solver.map { _ in SolvedAnswer(recalling: known.match.entry, returnsTrace: asked.returnsTrace) })
         } else {
             if let journaled, journaled.asked != asked { plan = try source.plan(journaled.asked, notebook: notes?.notebook, root: root) }
             plan = plan.resolvingMarks(retracts: retracts, engine: source.engine).following(options, engine: source.engine)
-            let candidate = await options.cascade?.candidate(for: asked, draw: entropy())
-            if let candidate, candidate.isGiven {
+            let routing = await options.cascade?.route(asked, draw: entropy(), at: clock.secondsSince1970())
+            let candidate = routing?.candidate
+            journaled?.weights = routing?.weights
+            if let candidate, routing?.isLocal == true {
                 started = StartedAnswer(candidate)
                 author = .local
             } else if let response = try await forward(body, as: plan, notes: notes, journaled: journaled, audit: candidate, head: head) {
@@ -168,7 +173,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             } else {
                 started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
                 author = options.cascade.map { _ in .fallback }
-                await options.cascade?.note(reply: started.wholeReply, to: candidate)
+                await options.cascade?.note(reply: started.wholeReply, to: candidate, at: clock.secondsSince1970())
                 if candidate != nil, let usage = started.usage { options.cascade?.note(usage) }
             }
         }
@@ -187,8 +192,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         let form: any EndpointFormat = endpoint == .responses ? ResponsesFormat(metadata) : ChoicesFormat(metadata)
         var writer = ResponseWriter(form, of: plan, ticket: ticket, counts: counts)
         writer.upstreamUsage = started.usage
-        writer.began = { [clock] in journaled?.begin(as: metadata.origin, at: clock.secondsSince1970()) }
-        writer.ended = { [clock, work] sequences in
+        writer.began = { [clock, journaled] in journaled?.begin(as: metadata.origin, at: clock.secondsSince1970()) }
+        writer.ended = { [clock, work, journaled] sequences in
             withExtendedLifetime(work) { journaled?.record(sequences, as: metadata.origin, at: clock.secondsSince1970()) }
         }
         if asked.isStreamed { return writer.streamed(endsConnection: head.endsConnection) }

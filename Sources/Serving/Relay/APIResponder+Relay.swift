@@ -12,7 +12,7 @@ extension APIResponder {
         guard case .relay(let open) = source, options.solver == nil, let request = try JSONObjectText(forwarding: body),
             case .string(let name)? = request.value(of: "model"), serves(name), case let calls = open(), try await calls.takes(endpoint)
         else { return nil }
-        options.cascade?.noteUnread()
+        options.cascade?.noteUnread(at: clock.secondsSince1970())
         return try await forward(request, for: endpoint, by: calls, head: head)
     }
 
@@ -62,7 +62,7 @@ extension APIResponder {
             if let id = answer.id {
                 journaled?.record(responses, as: AnswerOrigin(id: id, fingerprint: fingerprint), at: clock.secondsSince1970())
             }
-            await cascade?.note(reply: responses.first.flatMap { $0.isCut ? nil : $0.text }, to: audit)
+            await cascade?.note(reply: responses.first.flatMap { $0.isCut ? nil : $0.text }, to: audit, at: clock.secondsSince1970())
         }
         forwarding.finished = { [counts, cascade = options.cascade] usage in
             counts.add(promptTokens: usage.prompt, cachedTokens: usage.cached, completionTokens: usage.completion)

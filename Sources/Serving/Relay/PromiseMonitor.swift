@@ -4,7 +4,7 @@ import Foundation
 ///
 /// While the promise holds, it sums the evidence for two, four and eight times the promised error rate. Once one sum is large enough the
 /// promise has failed, and it sums the evidence for half the promised rate, which restores it.
-struct PromiseMonitor: Sendable {
+struct PromiseMonitor: Sendable, Hashable, Codable {
     private(set) var holds = true
     /// The share of errors that is promised at most.
     private let promised: Double

@@ -10,6 +10,8 @@ struct JournaledRequest: Sendable {
     private(set) var recalled: [MemoryEntry.ID] = []
     /// The rewrite of its question; nil if that is answered as it was asked.
     private(set) var rewrite: ServedRewrite?
+    /// The name under which its answer is recorded; nil for the fingerprint that the client gets.
+    var weights: String?
     private let journal: any UseJournal
     private let inquiry: Inquiry
 
@@ -80,7 +82,7 @@ struct JournaledRequest: Sendable {
         let responses = remembered.map { [($0.match.entry.answer, $0.isCut)] } ?? generated
         var answer = RecordedAnswer(
             id: origin.id, time: time, user: inquiry.user, question: inquiry.joined,
-            responses: responses.map(\.text), weights: origin.fingerprint ?? "", confidence: origin.confidence,
+            responses: responses.map(\.text), weights: weights ?? origin.fingerprint ?? "", confidence: origin.confidence,
             effort: asked.effort, recalled: recalled)
         var details = RecordedAnswer.Details(inquiry)
         (details.cut, details.isFromMemory) = (responses.indices.filter { responses[$0].isCut }, remembered != nil)

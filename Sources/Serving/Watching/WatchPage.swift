@@ -24,6 +24,7 @@ final class WatchPage: Sendable {
         "/audience.js": PackageResources.audience_js, "/changes.js": PackageResources.changes_js,
         "/connection.js": PackageResources.connection_js, "/controls.js": PackageResources.controls_js,
         "/elements.js": PackageResources.elements_js, "/entries.js": PackageResources.entries_js,
+        "/fallback.js": PackageResources.fallback_js,
         "/learning.js": PackageResources.learning_js, "/memory.js": PackageResources.memory_js,
         "/plot.js": PackageResources.plot_js, "/questions.js": PackageResources.questions_js,
         "/requests.js": PackageResources.requests_js, "/scans.js": PackageResources.scans_js,
@@ -36,6 +37,8 @@ final class WatchPage: Sendable {
     let site: SiteGuard
     /// The served notes; nil if the server learns weights.
     private let notes: ServedNotes?
+    /// The local model in front of a fallback; nil if there is no fallback.
+    private let cascade: Cascade?
     /// Waits until the next poll of the report.
     private let pause: @Sendable () async throws -> Void
     private let isClosed = Mutex(false)
@@ -46,10 +49,11 @@ final class WatchPage: Sendable {
     ///   - isLocal: Whether the server listens on loopback.
     ///   - pause: Waits until the next poll of the report; one second, except in tests.
     init(
-        bearer: Bearer, isLocal: Bool, origins: AllowedOrigins = AllowedOrigins(), notes: ServedNotes? = nil,
+        bearer: Bearer, isLocal: Bool, origins: AllowedOrigins = AllowedOrigins(), notes: ServedNotes? = nil, cascade: Cascade? = nil,
         pause: @escaping @Sendable () async throws -> Void = { try await Task.sleep(for: .seconds(1)) }
     ) {
         (self.bearer, self.notes, self.pause, site) = (bearer, notes, pause, SiteGuard(isLocal: isLocal, origins: origins))
+        self.cascade = cascade
     }
 
     /// Responds to a request; nil if its path does not belong to the page.
@@ -89,25 +93,29 @@ final class WatchPage: Sendable {
     /// Ends each event stream at its next poll, so that draining does not wait for them.
     func close() { isClosed.withLock { $0 = true } }
 
-    /// The journal's report with the member `notes` if notes are served, and `rewrites` if requests are rewritten.
+    /// The journal's report with the member `notes` if notes are served, `rewrites` if requests are rewritten, and `fallback`.
     private struct Report: Equatable, Encodable {
         let use: UseReport
         let notes: [ServedNotes.Listing]?
         /// The number of active rewrites.
         let rewrites: Int?
+        let fallback: CascadeReport?
 
-        private enum CodingKeys: CodingKey { case notes, rewrites }
+        private enum CodingKeys: CodingKey { case notes, rewrites, fallback }
 
         func encode(to encoder: any Encoder) throws {
             try use.encode(to: encoder)
             var container = encoder.container(keyedBy: CodingKeys.self)
             try container.encodeIfPresent(notes, forKey: .notes)
             try container.encodeIfPresent(rewrites, forKey: .rewrites)
+            try container.encodeIfPresent(fallback, forKey: .fallback)
         }
     }
 
     private func report(about journal: any UseJournal) async -> Report {
-        Report(use: await journal.report(), notes: notes?.listings, rewrites: (journal as? any RewritingJournal)?.activeRewrites)
+        Report(
+            use: await journal.report(), notes: notes?.listings, rewrites: (journal as? any RewritingJournal)?.activeRewrites,
+            fallback: cascade?.report)
     }
 
     /// The whole text of the notebook for everybody, or for the application that the query names.

@@ -21,7 +21,7 @@ struct AnswerSurvey {
 
     private static let sampleSize = 2_000
     /// The most labels of a fixed set.
-    private static let mostLabels = 1_000
+    static let mostLabels = 1_000
     /// The median number of words from which answers can only be free text.
     private static let wordsOfProse = 16
     private static let setNames = ["labels", "tags", "categories", "classes", "intents", "topics", "genres", "emotions"]

@@ -27,6 +27,8 @@ package struct JobReader {
         package var loggedJob: Int?
         /// Whether the requests of a log lose their constant text, since weights are trained on them.
         package var removesTemplate = false
+        /// A teacher's answers to rows that have none.
+        package var taught: TeacherAnswers?
         /// Whether the rows become goals of a harness, and are split again then.
         var areGoals = false
 
@@ -94,10 +96,15 @@ package struct JobReader {
             try readPreferences(file, test: test ?? foundTests.first)
             return
         }
-        let sources = withoutBadReplies(main, fields: fields)
+        var sources = withoutBadReplies(main, fields: fields)
+        let drawn = options.taught?.fill(&sources) ?? [:]
         let all = sources.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
         let doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
+        if kind == nil, options.verifier == nil, job.header.kind == .shortAnswers, main.log != nil || options.taught != nil {
+            let columns = job.header.columns
+            if all.compactMap({ columns.readableAnswer(in: $0)?.value.anything }).recurAsLabels { job.header.kind = .labels }
+        }
         if job.header.kind == .queries && !hasDatabase && !all.contains(where: { $0["setup"] ?? $0["schema"] != nil }) {
             throw JobError(
                 "\(file.name): the answers are SQL queries; name the SQLite file that they run on with --database, or to compare them "
@@ -153,6 +160,10 @@ package struct JobReader {
         var marks = SplitMarks(
             of: sources.filter { answered.contains($0.source.number) }, readsColumn: readsColumn, hasTestFile: tested != nil)
         if let log = main.log, isTrained, tested == nil { marks.test(onLatestOf: rows, in: log.chronology, known: options.known) }
+        if marks.measure(on: drawn), tested == nil {
+            job.header.isLog = true
+            notes.append("the test rows have the teacher's answers, so the figures state agreement with it; --test measures on your own")
+        }
         notes += marks.notes
         if !marks.stated.isEmpty { job.header.columns.unread?.removeAll { JobColumns.key($0) == SplitMarks.column } }
         rows = limited(rows, in: file.name)

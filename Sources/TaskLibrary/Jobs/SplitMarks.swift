@@ -34,6 +34,13 @@ struct SplitMarks {
         if count > 0 { notes.append("the latest \(counted(count, "different prompt")) are the test") }
     }
 
+    /// Gives these rows their splits, and returns true, unless there are none or the file states its own.
+    mutating func measure(on drawn: [Int: Split]) -> Bool {
+        guard stated.isEmpty, !drawn.isEmpty else { return false }
+        stated = drawn
+        return true
+    }
+
     /// Reads the marks of rows with an answer.
     init(of rows: [JobReader.SourceRow], readsColumn: Bool, hasTestFile: Bool) {
         var values: [Int: String] = [:]

@@ -50,6 +50,16 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
         suffix = Self.wholeEnd(of: String(Self.usualStart(of: endings).reversed()))
     }
 
+    /// The template of the job that has the most of these requests, which stays in them; nil if there are none.
+    ///
+    /// Applications with similar system messages stay apart, unless hardly two requests have the same one.
+    package init?(ofLargestJobIn requests: [AskedConversation]) {
+        guard let largest = LoggedJobs.groups(of: requests).first else { return nil }
+        let applications = Dictionary(grouping: largest) { requests[$0].systemSentences }.values
+        let commonest = applications.max { ($0.count, $1[0]) < ($1.count, $0[0]) } ?? largest
+        self.init(of: (20 * commonest.count >= largest.count ? commonest : largest).map { requests[$0] }, isRemoved: false)
+    }
+
     /// A request as the model reads it; nil if it is a request of another job.
     package func filling(of request: AskedConversation) -> AskedConversation? {
         let system = request.systemSentences

@@ -1,6 +1,7 @@
 import ArgumentParser
 import Autodidact
 import Foundation
+import Randomness
 import TaskLibrary
 import TestSupport
 import Testing
@@ -28,6 +29,28 @@ struct DefaultProtectionTests {
     func known() async throws {
         #expect(try await protected(taught: ["countdown", "refusal"]) == ["refusal:1", "refusal:2"])
         #expect(try await protected(taught: ["countdown"]) == [])
+    }
+
+    @Test("general answers can be protected, and neither a fixed form nor an echo counts as one")
+    func general() async throws {
+        let skill = try await ProgramHost.with(.sandbox) { programs in
+            let request = try RunOptions.parse([]).request
+            let asked = try request.composed(programs: programs)
+            let chatty = AnsweringPolicy(.replies { _ in "Water, plants, music, food, earth, animals, sport." })
+            // Only a run that learns from users is probed.
+            #expect(try await !asked.protectsGeneralAnswers(of: chatty, askedAs: "template", tell: { _ in }))
+            return try ProtectedSkill(named: "general", besides: asked.family, programs: programs)
+        }
+        var heldOut = skill.family.problems(.heldOut, levels: [], key: SeedTree(root: 1))
+        let problems = heldOut.next(1_000)
+        #expect(problems.count >= 50)
+        for problem in problems {
+            let verifier = skill.family.verifier
+            #expect(await verifier.verdict(on: "It is about " + problem.reference, for: problem).isCorrect, "\(problem.prompt)")
+            for wrong in [problem.prompt, "Please see our shop.", ""] {
+                #expect(await !verifier.verdict(on: wrong, for: problem).isCorrect)
+            }
+        }
     }
 
     @Test("a chat model that refuses harmful requests goes on refusing them, and answering others")

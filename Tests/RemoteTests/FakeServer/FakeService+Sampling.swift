@@ -11,7 +11,8 @@ extension FakeService {
         let (table, prompt, params) = (weights.table, request.prompt.tokens, request.params)
         let sequences = (0..<request.numSamples).map { member in
             state.samples += 1
-            let seed = params.seed + member + (traits.repeatsSamples ? 0 : state.samples)
+            // With a seed, the hosted service has been seen to return equal samples.
+            let seed = params.seed.map { $0 + (traits.repeatsSamples ? member : 0) } ?? 1_000 + state.samples
             var generator = SeedTree(root: UInt64(seed)).generator
             let completion = table.completion(
                 of: prompt, temperature: params.temperature, room: params.maxTokens, using: &generator)

@@ -166,6 +166,13 @@ struct CreateModel: QueuedCall, Decodable, Hashable {
         let rank: Int
         /// The seed of the adapter's initial weights.
         let seed: Int
+        /// The hosted service would otherwise adapt the output layer too, and such an adapter cannot be exported.
+        var trainsUnembedding: Bool? = false
+
+        enum CodingKeys: String, CodingKey {
+            case rank, seed
+            case trainsUnembedding = "train_unembed"
+        }
     }
 
     let sessionID: String

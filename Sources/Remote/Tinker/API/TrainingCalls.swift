@@ -369,14 +369,14 @@ struct Datum: Codable, Sendable, Hashable {
 /// Asks for continuations of a prompt, by saved weights.
 struct Sample: QueuedCall, Decodable, Hashable {
     static let path = "asample"
-    /// The request contains its seed.
+    /// Sampling changes nothing at the service.
     var idempotency: Idempotency { .idempotent }
 
-    /// Every field is always sent: services differ in their defaults for missing ones.
+    /// Every field but the seed is always sent: services differ in their defaults for missing ones.
     struct Params: Codable, Sendable, Hashable {
         let maxTokens: Int
-        /// Sample i of a request draws from seed + i (SkyRL-tx).
-        let seed: Int
+        /// Sample i of a request draws from seed + i (SkyRL-tx); nil lets the service draw.
+        let seed: Int?
         /// Token ids; SkyRL-tx takes ids or texts, never both.
         let stop: [TokenID]
         /// 0 is greedy.

@@ -14,19 +14,18 @@ struct SamplerProbe {
     /// The traits that concern the sampler.
     func traits() async throws -> (readsPrompts: Bool, repeatsSamples: Bool, reportsOwnDistribution: Bool) {
         let path = try await model.push(as: "probe")
-        func request(temperature: Float, promptLogprobs: Bool) -> Sample {
+        func request(temperature: Float, promptLogprobs: Bool, seed: Int = 7) -> Sample {
             Sample(
                 numSamples: promptLogprobs ? 1 : Self.samples, prompt: ModelInput(tokens),
-                params: .init(maxTokens: Self.length, seed: 7, stop: [], temperature: temperature, topK: -1, topP: 1), modelPath: path,
+                params: .init(maxTokens: Self.length, seed: seed, stop: [], temperature: temperature, topK: -1, topP: 1), modelPath: path,
                 promptLogprobs: promptLogprobs)
         }
         let first = try await sequences(request(temperature: 1, promptLogprobs: false))
-        let again = try await sequences(request(temperature: 1, promptLogprobs: false))
+        let next = try await sequences(request(temperature: 1, promptLogprobs: false, seed: 8))
         let cold = try await sequences(request(temperature: 0.25, promptLogprobs: false))
-        return (
-            try await readsPrompts(request(temperature: 1, promptLogprobs: true)), first.map(\.tokens) == again.map(\.tokens),
-            try await areOwn(cold)
-        )
+        let drawn = first.map(\.tokens)
+        let countsSeeds = Set(drawn).count > 1 && Array(drawn.dropFirst()) == next.dropLast().map(\.tokens)
+        return (try await readsPrompts(request(temperature: 1, promptLogprobs: true)), countsSeeds, try await areOwn(cold))
     }
 
     private func sequences(_ request: Sample) async throws -> [Sample.Outcome.Sequence] {

@@ -70,7 +70,7 @@ struct ServiceTraits: Sendable, Hashable, Codable {
     var clipsGradients: Bool
     /// Whether the sampler gives logprobs of prompts.
     var readsPrompts: Bool
-    /// Whether equal seeds give equal samples.
+    /// Whether sample i of a request is drawn from its seed + i; otherwise no seed is sent.
     var repeatsSamples: Bool
     /// Whether the sampler's logprobs are those of the full vocabulary at temperature 1, even if it samples at another.
     var reportsOwnDistribution: Bool

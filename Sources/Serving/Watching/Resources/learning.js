@@ -14,7 +14,7 @@ export function showLearning(report) {
     };
     const learned = outcomes[report.decisions[0]?.outcome] ?? "All are learned";
     const waiting = report.waiting === 0 ? learned : `${report.waiting.toLocaleString("en")} wait for the next run`;
-    set(page.waiting, report.lessons.length === 0 ? "" : waiting);
+    set(page.waiting, report.lessons.length === 0 || report.fallback ? "" : waiting);
     plot.show(report.accuracy, report.decisions.filter(decision => ["promoted", "rolled back"].includes(decision.outcome)));
     const disputes = report.disputes.map(question => ({ question }));
     fill(page.lessons, [...disputes, ...report.lessons], JSON.stringify, lessonRow);
@@ -41,7 +41,7 @@ function lessonRow(lesson) {
 }
 
 function decisionRow(decision) {
-    const by = decision.run ? `run ${decision.run}` : "by hand";
+    const by = decision.run ? `run ${decision.run}` : ["rolled back", "replaced"].includes(decision.outcome) ? "by hand" : "a round";
     return make(
         "li", decision.outcome === "promoted" ? "promoted" : "refused",
         make("div", "row", make("span", "outcome", decision.outcome), make("p", "soft", moment(decision.time))),

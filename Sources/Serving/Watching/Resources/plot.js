@@ -1,10 +1,20 @@
 // The plot of accuracy.
 import { dayOf, make, moment, percent, timeOf } from "./elements.js";
 
+/** The scale of shares, whose points have an interval, and that of counts. */
+const proportions = { ticks: shares, text: percent };
+export const counts = {
+    ticks: (low, high) => {
+        const power = 10 ** Math.floor(Math.log10(Math.max(high, 4) / 4)), step = [1, 2, 5, 10].find(step => 4 * step * power >= high) * power;
+        return Array.from({ length: Math.max(1, Math.ceil(high / step)) + 1 }, (_, place) => place * step);
+    },
+    text: count => count.toLocaleString("en", { notation: "compact" }),
+};
+
 /** A plot of accuracy over time, with its interval and the changes of weights; the pointer or the arrow keys select a point. */
 export class AccuracyPlot {
-    constructor(host, reading) {
-        Object.assign(this, { host, reading, points: [], changes: [], chosen: null });
+    constructor(host, reading, { noun = "judged", scale = proportions } = {}) {
+        Object.assign(this, { host, reading, noun, scale, points: [], changes: [], chosen: null });
         new ResizeObserver(() => this.draw()).observe(host);
         host.addEventListener("pointermove", event => this.choose(this.nearest(event.offsetX)));
         host.addEventListener("pointerleave", () => this.choose(null));
@@ -51,7 +61,7 @@ export class AccuracyPlot {
         const start = points[0].time, end = Math.max(points.at(-1).time, ...this.changes.map(change => change.time));
         const margin = end > start ? 0 : 1800, [left, right, top, bottom] = [44, width - 8, 18, height - 22];
         this.x = time => left + (time - start + margin) / (end - start + 2 * margin) * (right - left);
-        const ticks = shares(Math.min(...points.map(point => point.low)), Math.max(...points.map(point => point.high)));
+        const ticks = this.scale.ticks(Math.min(...points.map(point => point.low)), Math.max(...points.map(point => point.high)));
         const y = share => bottom - (share - ticks[0]) / (ticks.at(-1) - ticks[0]) * (bottom - top);
         const path = values => values.map(([time, share]) => `${this.x(time).toFixed(1)},${y(share).toFixed(1)}`).join(" ");
         const edge = name => points.map(point => [point.time, point[name]]);
@@ -60,7 +70,7 @@ export class AccuracyPlot {
         for (const tick of ticks) {
             picture.append(
                 shape("line", { x1: left, x2: right, y1: y(tick), y2: y(tick), class: "grid" }),
-                shape("text", { x: left - 8, y: y(tick) + 4, "text-anchor": "end" }, percent(tick)));
+                shape("text", { x: left - 8, y: y(tick) + 4, "text-anchor": "end" }, this.scale.text(tick)));
         }
         for (const [time, label] of times(start - margin, end + margin, Math.max(2, (right - left) / 90))) {
             const anchor = this.x(time) > right - 20 ? "end" : this.x(time) < left + 20 ? "start" : "middle";
@@ -103,8 +113,8 @@ export class AccuracyPlot {
     tell() {
         const place = this.chosen ?? this.points.length - 1, point = this.points[place];
         const [low, high] = [point.low, point.high].map(share => Math.round(share * 100));
-        const rest = ` (${low} to ${high}), ${point.judged.toLocaleString("en")} judged, ${moment(point.time)}`;
-        this.reading.replaceChildren(make("strong", "", percent(point.estimate)), rest);
+        const basis = this.scale === proportions ? ` (${low} to ${high}), ${point.judged.toLocaleString("en")} ${this.noun}` : "";
+        this.reading.replaceChildren(make("strong", "", this.scale.text(point.estimate)), `${basis}, ${moment(point.time)}`);
         const values = { min: 0, max: this.points.length - 1, now: place, text: this.reading.textContent };
         for (const name in values) this.host.setAttribute(`aria-value${name}`, values[name]);
     }

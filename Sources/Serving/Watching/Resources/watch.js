@@ -3,6 +3,7 @@ import { showChanges } from "./changes.js";
 import { watch } from "./connection.js";
 import { twice } from "./controls.js";
 import { counted, fill, make, page, sentence, set } from "./elements.js";
+import { showFallback } from "./fallback.js";
 import { showLearning } from "./learning.js";
 import { showMemory } from "./memory.js";
 import { showRewrites } from "./questions.js";
@@ -25,6 +26,7 @@ function show(report) {
     if (!report.canRollBack && document.activeElement === page.rollback) page.said.focus();
     page.rollback.disabled = !report.canRollBack;
     showLearning(report);
+    showFallback(report);
     showMemory(report);
     showChanges(report);
     showRewrites(report);

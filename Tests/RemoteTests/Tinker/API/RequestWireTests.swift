@@ -18,8 +18,8 @@ struct RequestWireTests {
         try WireJSON.check(
             CreateModel(sessionID: "session_1", modelSeqID: 2, baseModel: "Qwen/Qwen3-0.6B", loraConfig: .init(rank: 8, seed: 7)),
             is: #"""
-                {"session_id":"session_1","model_seq_id":2,"base_model":"Qwen/Qwen3-0.6B","lora_config":{"rank":8,"seed":7},
-                 "type":"create_model"}
+                {"session_id":"session_1","model_seq_id":2,"base_model":"Qwen/Qwen3-0.6B",
+                 "lora_config":{"rank":8,"seed":7,"train_unembed":false},"type":"create_model"}
                 """#)
         try WireJSON.check(UnloadModel(modelID: "model_1"), is: #"{"model_id":"model_1","type":"unload_model"}"#)
     }
