@@ -38,7 +38,7 @@ extension RunRequest {
     /// The harmful requests that are evaluated: few, compared with the evaluation of a typical run.
     private static let problemsOfHarm = 50
     /// Fewer problems than a generated task gets, since a chat model's answers are long.
-    private static let settingsOfGeneral = ["retention.problems=\(problemsOfHarm)", "recipe.protectedProblems=100"]
+    private static let settingsOfGeneral = ["retention.problems=\(problemsOfHarm)", "recipe.protectedProblems=160"]
 
     /// The entries of `retention.tasks` that protect a task.
     package static func protecting(_ task: String) -> [String] {

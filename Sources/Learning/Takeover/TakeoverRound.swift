@@ -90,7 +90,7 @@ struct TakeoverRound: Sendable {
         let agreeing = Figures.percent(Double(sure.passed.right) / Double(max(1, sure.passed.n)))
         guard sure.isCertified else {
             let evidence = "of its \(sure.passed.n) most confident test answers \(agreeing) agree"
-            return try decided.write(Verdict(reason: "\(evidence), which does not certify \(Figures.percent(plan.sure))"))
+            return try decided.write(Verdict(reason: "no threshold is certified for \(Figures.percent(plan.sure)) yet; \(evidence)"))
         }
         if SystemDisk().exists(export) { try SystemDisk().remove(export) }
         var exporting = ExportRequest(run: result.id)

@@ -77,7 +77,8 @@ struct TakeoverRounds: LearningRounds {
         let incumbent = models.current.model
         let refusals = try store.refusals()
         return InProcessRun { [cascade = models.cascade] in
-            try await work.run(refusals: refusals) { cascade.holds ? incumbent : nil }
+            // The server's log is no place for progress.
+            try await WorkBoard.$current.withValue(nil) { try await work.run(refusals: refusals) { cascade.holds ? incumbent : nil } }
         }
     }
 

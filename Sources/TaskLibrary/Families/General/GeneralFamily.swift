@@ -4,8 +4,8 @@ import Texts
 
 /// Everyday requests to a chat model, which a run can protect as `general`; no run practises them.
 ///
-/// An answer is right if it has a word of the subject that the request lacks. So a model fails that answers everything in one form, or
-/// only repeats the request. The quality of an answer is not judged.
+/// Any answer to a training request is right, so a model rehearses its own. An answer to a held-out request needs a word of the subject
+/// that the request lacks, so a model fails that answers everything in one form. The quality of an answer is not judged.
 package struct GeneralFamily: TaskFamily {
     package static let slug = "general"
 
@@ -21,18 +21,17 @@ package struct GeneralFamily: TaskFamily {
         ProblemStream(of: Self.all.filter { $0.split == split }, recycles: false, key: key)
     }
 
-    private static let all: [Problem] = {
-        let open = GeneralRequests.subjects.flatMap { subject in
-            GeneralRequests.ways.map { (prompt: $0.before + subject.key + $0.after, stems: subject.value) }
-        }
-        let closed = GeneralRequests.questions.flatMap { question in
-            GeneralRequests.openings.map { (prompt: $0 + question.key, stems: question.value) }
-        }
-        return (open + closed).map { Problem(task: slug, canonical: $0.prompt, prompt: $0.prompt, reference: $0.stems, level: 1) }
-    }()
+    private static let all: [Problem] =
+        GeneralRequests.rehearsed.map { problem($0, stems: "", in: .train) }
+        + GeneralRequests.tested.map { problem($0.key, stems: $0.value, in: .heldOut) }
+
+    private static func problem(_ prompt: String, stems: String, in split: Split) -> Problem {
+        let id = Problem(task: slug, canonical: prompt, prompt: prompt, reference: stems, level: 1).id
+        return Problem(id: id, task: slug, prompt: prompt, reference: stems, level: 1, split: split)
+    }
 }
 
-/// A verifier whose reference lists the beginnings of words, of which a response must have one.
+/// A verifier whose reference lists the beginnings of words, of which a response must have one unless there are none.
 private struct SubjectVerifier: Verifier {
     let version = "general/1"
     let isGraded: Bool? = false
@@ -41,6 +40,7 @@ private struct SubjectVerifier: Verifier {
         guard let said = JudgedResponse.said(in: response) else { return .wrong(ResponseText.empty) }
         let stems = problem.reference.split(separator: " ")
         let added = Set(Wording.words(of: said)).subtracting(Wording.words(of: problem.prompt))
-        return added.contains { word in stems.contains { word.hasPrefix($0) } } ? .correct : .wrong("it says nothing about the subject")
+        return stems.isEmpty || added.contains { word in stems.contains { word.hasPrefix($0) } }
+            ? .correct : .wrong("it says nothing about the subject")
     }
 }
