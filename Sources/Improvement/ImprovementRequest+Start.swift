@@ -76,7 +76,7 @@ extension PreparedJob {
         if let teacher = try request.teacher.flatMap({ try environment.result(named: $0) }) {
             reading.known = try teacher.knownRows().merging(reading.known)
         }
-        reading.instruction = request.instruction
+        reading.instruction = request.instruction ?? environment.teacherAnswers?.instruction
         reading.isAtEndpoint = request.isAtEndpoint
         reading.seconds = request.seconds
         reading.loggedJob = request.job

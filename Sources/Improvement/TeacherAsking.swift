@@ -22,6 +22,8 @@ struct TeacherAsking {
     private let file: LabelFile
     /// The answers so far, by transcript; nil for a response that could not be used, which the file does not keep.
     private var answers: [String: String?]
+    /// Whether a whole batch has failed, so that further calls would be wasted.
+    private var hasGivenUp = false
     private let environment: RunEnvironment
 
     /// The rows that are asked about at once.
@@ -58,7 +60,11 @@ struct TeacherAsking {
         opening = (system.isEmpty ? [] : [ConversationTurn(.system, system)]) + examples
         // Another teacher, or another task, must not find these answers.
         let digest = ContentHash.hexadecimal(of: [request.teacher ?? "", system].joined(separator: "\n")).prefix(8)
-        file = try LabelFile(extending: request.path(beside: ".teacher-\(digest)" + JobFiles.answersSuffix))
+        let path = request.path(beside: ".teacher-\(digest)" + JobFiles.answersSuffix)
+        guard FileManager.default.isWritableFile(atPath: URL(fileURLWithPath: path).deletingLastPathComponent().path) else {
+            throw BadInput("--teacher keeps its answers beside \(request.file), where no file can be written; copy it to a folder of yours")
+        }
+        file = try LabelFile(extending: path)
         let current = Set(rows.prompts.map(\.transcript))
         answers = Dictionary(try file.answers().filter { current.contains($0.prompt) }.map { ($0.prompt, $0.label) }) { $1 }
         prompts = rows.prompts.map { (order: key(named: $0.transcript).key, prompt: $0) }.sorted { $0.order < $1.order }.map(\.prompt)
@@ -79,14 +85,16 @@ struct TeacherAsking {
         }
         let tested = rows.hasTest ? 0 : min(1_000, max(12, affordable / 5))
         let measured = prompts.prefix(tested + min(500, max(12, affordable / 10)))
-        if prompts.contains(where: isOpen), calls - answers.count > (answers.isEmpty ? 0 : max(Self.fewestCalls, calls / 50)) {
+        if prompts.contains(where: isOpen), answers.isEmpty || calls - answers.count > Self.fewestCalls {
             try await ProgramHost.with(.sandbox, in: environment) { host in try await ask(first: Array(measured), host: host) }
         }
         let usable = answers.compactMapValues(\.self)
-        let unused = usable.count < answers.count ? "; \(answers.count - usable.count) more were refused, empty or cut off" : ""
-        environment.notify("The teacher has answered \(usable.count) of \(counted(prompts.count, "row")), kept in \(file.path)\(unused).")
+        let rest = affordable - usable.count > Self.fewestCalls ? " Some calls gave no answer, and the same command tries them again." : ""
+        environment.notify("The teacher has answered \(usable.count) of \(counted(prompts.count, "row")), kept in \(file.path)." + rest)
         let splits = measured.enumerated().map { ($1.transcript, $0 < tested ? Split.sealed : .heldOut) }
-        return rows.adding(usable, splits: Dictionary(splits) { first, _ in first })
+        var taught = rows.adding(usable, splits: Dictionary(splits) { first, _ in first })
+        taught.instruction = request.instruction
+        return taught
     }
 
     private func isOpen(_ prompt: AskedConversation) -> Bool { answers[prompt.transcript] == nil }
@@ -112,7 +120,7 @@ struct TeacherAsking {
             "Asking the teacher, in at most \(counted(meter.limit.calls, "call")). After an interruption the same command continues.")
         let work = LongWork("asking the teacher", of: min(meter.limit.calls, prompts.count(where: isOpen)), "rows", isCountedBelow: false)
         defer { work.end() }
-        var room: Int { min(Self.batch, meter.limit.calls - meter.spent.calls) }
+        var room: Int { hasGivenUp ? 0 : min(Self.batch, meter.limit.calls - meter.spent.calls) }
         func askInOrder(_ asked: [AskedConversation]) async throws {
             var rest = asked.filter(isOpen)[...]
             while case let next = Array(rest.prefix(room)), !next.isEmpty {
@@ -175,7 +183,10 @@ struct TeacherAsking {
         }
         if let failure, !(failure is BudgetSpent) { throw failure }
         guard failure == nil, asked.count == Self.batch, asked.allSatisfy({ answers[$0.transcript] == .some(nil) }) else { return }
-        throw WorkFailed("--teacher: none of \(asked.count) responses can be used (\(fault)); the same command continues")
+        let message = "--teacher: none of \(asked.count) responses can be used (\(fault))"
+        guard answers.values.contains(where: { $0 != nil }) else { throw WorkFailed(message) }
+        environment.notify("warning: \(message), so it is not asked further")
+        hasGivenUp = true
     }
 
     /// A row as the teacher gets it; a system message of its own comes first.

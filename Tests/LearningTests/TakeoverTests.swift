@@ -143,6 +143,16 @@ struct TakeoverTests {
             _ = try await request.run(in: try upstream.store)
             #expect(upstream.requests.count == calls)
 
+            request.calls = 400
+            request.sure = 0.9
+            _ = try await request.run(in: try upstream.store)
+            let said = try await upstream.serve("last", { $0.fallback = model }) { server in
+                var said: [String] = []
+                for index in 0..<20 { said.append(try await Self.ask(server, Self.mail(2 * index)).said) }
+                return said
+            }
+            #expect(said.contains("local: cold"))
+
             request.file = try upstream.file("answered.csv", "text,label\n" + (0..<50).map { "\(Self.mail($0)),cold\n" }.joined())
             let error = await #expect(throws: BadInput.self) { try await request.run(in: try upstream.store) }
             #expect(error?.description.contains("every row") == true)

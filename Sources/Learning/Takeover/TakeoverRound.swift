@@ -80,7 +80,14 @@ struct TakeoverRound: Sendable {
     ///   - incumbent: Returns the model to beat; nil if there is none that keeps its promise.
     func run(refusals: Int, incumbent: () -> LocalModel?) async throws {
         let plan = try plan.read()
-        let job = try await PreparedJob(TaskRequest(training.path), for: try TaskReading(), host: host).job.header
+        let job: Job.Header
+        do { job = try await PreparedJob(TaskRequest(training.path), for: try TaskReading(), host: host).job.header } catch let error
+            as JobError
+        {
+            // Its remedy would name options of `improve`.
+            let cause = "\(error)".replacing(training.path + ": ", with: "").prefix { $0 != ";" }
+            throw WorkFailed("the fallback's answers make no job yet: \(cause)")
+        }
         guard job.isComparable else {
             return try decided.write(Verdict(reason: "the fallback's answers are \(job.kind.rawValue), whose agreement cannot be tested"))
         }

@@ -17,9 +17,16 @@ struct TakeoverRounds: LearningRounds {
     private let embeddings: String?
     private let files: LessonFiles
     /// The job and the rows of the result that the store's servers started from; nil if they started from nothing.
-    private let origin: (scope: LocalModel.Scope, rows: [RoundCalls.Call])?
+    private let start: (scope: LocalModel.Scope, rows: [RoundCalls.Call])?
     /// The number of answers and feedback before which no round can be due, and the time of the last decision then.
     private var nextLook = (count: 0, since: 0.0)
+
+    /// The same, unless a rollback has led away from that result, so that the server finds its job anew.
+    private var origin: (scope: LocalModel.Scope, rows: [RoundCalls.Call])? {
+        let current = models.current
+        let isDescendant = current.identifier == models.record.start || current.model.map { $0.origin != nil } ?? true
+        return isDescendant && current.identifier != models.first ? start : nil
+    }
 
     /// The latest calls, among which the largest job is found.
     private static let surveyedCalls = 2_000
@@ -30,7 +37,7 @@ struct TakeoverRounds: LearningRounds {
         self.learning = learning
         self.embeddings = embeddings
         files = LessonFiles(folder: runs.folder)
-        origin = try start.map { start in
+        self.start = try start.map { start in
             let rows = try start.rows(in: models.host.environment).compactMap { row in
                 let question = row.conversation ?? AskedConversation([ConversationTurn(.user, row.prompt)])
                 return row.response.map { RoundCalls.Call(request: question, question: question, answer: $0) }
@@ -42,7 +49,7 @@ struct TakeoverRounds: LearningRounds {
             }
             return (LocalModel.Scope(start.card), rows)
         }
-        if !learning.isPrivate { models.cascade.sample(beyondUnsureShare: models.record.usualUnsureShare) }
+        if !learning.isPrivate { setSample() }
     }
 
     mutating func open(in store: UseStore, at time: Double) throws -> RoundOpening {
@@ -52,7 +59,7 @@ struct TakeoverRounds: LearningRounds {
         guard !models.current.isOpening, tally.answers + tally.feedback >= nextLook.count || since != nextLook.since else {
             return .waits(nil)
         }
-        let relayed = try store.fallbackAnswers()
+        let relayed = try store.fallbackAnswers(changedAt: models.cascade.history.failedAt ?? 0)
         let calls = try calls(among: relayed, in: store, since: since)
         let missing = max(calls.missing.calls, calls.missing.sampled)
         guard missing == 0 else {
@@ -94,7 +101,7 @@ struct TakeoverRounds: LearningRounds {
             // The API may now give other answers, which the old calls contradict.
             if verdict.identifier == nil, let failedAt, failedAt < round.opened { record.notBefore = failedAt }
         }
-        models.cascade.sample(beyondUnsureShare: models.record.usualUnsureShare)
+        setSample()
         return RoundDecision(source: "round \(round.number)", run: nil, reason: verdict.reason, result: verdict.identifier)
     }
 
@@ -106,12 +113,20 @@ struct TakeoverRounds: LearningRounds {
     /// Models keep their lessons until a rollback, as weights do.
     func dropForgotten(in store: UseStore) {}
 
+    /// Sets a sample that fills the smallest test within half of the answers that the journal keeps.
+    private func setSample() {
+        let least = Double(RoundCalls.smallestTest(for: models.sure)) / 50_000
+        models.cascade.sample(atLeast: least, beyondUnsureShare: models.record.usualUnsureShare)
+    }
+
     private func work(of round: LearningRound) -> TakeoverRound {
         TakeoverRound(round: round, files: files, runner: learning.runner, embeddings: embeddings, host: models.host)
     }
 
     /// The calls of the served model's job, or else of the largest one.
-    private func calls(among answers: [(answer: RecordedAnswer, isRefuted: Bool)], in store: UseStore, since: Double) throws -> RoundCalls {
+    private func calls(among answers: [(answer: RecordedAnswer, isRefuted: Bool, isSampled: Bool)], in store: UseStore, since: Double)
+        throws -> RoundCalls
+    {
         let notBefore = models.record.notBefore
         let relayed = answers.filter { $0.answer.time >= notBefore && JournalRows.isLearned($0.answer) }
         let question: (AskedConversation) -> AskedConversation?
@@ -123,11 +138,11 @@ struct TakeoverRounds: LearningRounds {
             let template = RequestTemplate(ofLargestJobIn: relayed.suffix(Self.surveyedCalls).map(\.answer.inquiry.conversation))
             question = { template?.filling(of: $0) }
         }
-        let calls = relayed.compactMap { answer, isRefuted in
+        let calls = relayed.compactMap { answer, isRefuted, isSampled in
             question(answer.inquiry.conversation).map {
                 RoundCalls.Call(
                     request: answer.inquiry.conversation, question: $0, answer: answer.responses[0], time: answer.time,
-                    isSampled: answer.weights == FallbackMarks.sampled, isRefuted: isRefuted)
+                    isSampled: isSampled, isRefuted: isRefuted)
             }
         }
         let corrections = try store.conversationLessons(last: learning.window).compactMap { lesson in

@@ -104,12 +104,20 @@ extension UseStore {
         try read("read the answers") { try $0.db.rows("SELECT * FROM answer WHERE is_right IS NOT 0 ORDER BY key").map($0.answer(in:)) }
     }
 
-    /// The answers that a fallback gave, the oldest first, each with whether it is known to be wrong.
-    package func fallbackAnswers() throws(StoreError) -> [(answer: RecordedAnswer, isRefuted: Bool)] {
-        try read("read the answers") { editor in
-            let sql = "SELECT *, is_right IS 0 AS is_refuted FROM answer WHERE weights IN (?, ?) ORDER BY key"
-            return try editor.db.rows(sql, [FallbackMarks.relayed, FallbackMarks.sampled]).map {
-                (try editor.answer(in: $0), try reader($0).value("is_refuted"))
+    /// The answers that a fallback gave, the oldest first, each with whether it is known to be wrong, and whether it is of the sample.
+    ///
+    /// A question that a local model has answered since `changedAt` has had its chance of being sampled, and gets no other.
+    package func fallbackAnswers(changedAt: Double) throws(StoreError) -> [(answer: RecordedAnswer, isRefuted: Bool, isSampled: Bool)] {
+        let sql = """
+            SELECT answer.*, is_right IS 0 AS is_refuted, weights = ?2 AND coalesce(first_local > key, 1) AS is_sampled
+            FROM answer LEFT JOIN (
+                SELECT wording, min(key) AS first_local FROM answer WHERE time >= ?3 AND weights LIKE ?4 GROUP BY wording
+            ) USING (wording)
+            WHERE weights IN (?1, ?2) ORDER BY key
+            """
+        return try read("read the answers") { editor in
+            try editor.db.rows(sql, [FallbackMarks.relayed, FallbackMarks.sampled, changedAt, FallbackMarks.localPrefix + "%"]).map {
+                (try editor.answer(in: $0), try reader($0).value("is_refuted"), try reader($0).value("is_sampled"))
             }
         }
     }

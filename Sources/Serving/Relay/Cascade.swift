@@ -73,6 +73,7 @@ package final class Cascade: Sendable {
         var unsureShare = 0.0
         /// The part of that share that does not enlarge the sample; nil if the server does not learn.
         var usualUnsureShare: Double?
+        var leastSampleShare = 0.0
         var hasFailed = false
         /// The requests of other jobs since the last one of the model's.
         var strangers = 0
@@ -83,7 +84,7 @@ package final class Cascade: Sendable {
         var sampleShare: Double {
             guard let model, holds else { return 1 }
             guard let usualUnsureShare else { return model.isAudited ? Cascade.auditShare : 0 }
-            return max(Cascade.auditShare, unsureShare - usualUnsureShare)
+            return max(Cascade.auditShare, leastSampleShare, unsureShare - usualUnsureShare)
         }
 
         mutating func count(_ route: Route, at time: Double) {
@@ -133,8 +134,13 @@ package final class Cascade: Sendable {
         }
     }
 
-    /// Lets the sample grow by as much as the unsure share exceeds this one.
-    package func sample(beyondUnsureShare usual: Double) { state.withLock { $0.usualUnsureShare = usual } }
+    /// Lets the sample grow to a least share, and to as much as the unsure share exceeds the usual one.
+    package func sample(atLeast least: Double, beyondUnsureShare usual: Double) {
+        state.withLock { state in
+            state.leastSampleShare = least
+            state.usualUnsureShare = usual
+        }
+    }
 
     /// Decides who answers a request.
     ///
@@ -149,7 +155,9 @@ package final class Cascade: Sendable {
                 return state.strangers
             }
             if strangers == Self.mostStrangers {
-                tell("warning: the last \(strangers) requests were of other jobs; if you have changed your prompt, learn the job anew")
+                tell(
+                    "warning: the last \(strangers) requests lacked the system message or template of the model's job; if you have changed "
+                        + "them, improve again on a newer log, or with --learn roll back until no model is left")
             }
             let relayed = isSampled ? FallbackMarks.sampled : FallbackMarks.relayed
             return Routing(candidate: candidate, isLocal: route == .local, weights: route == .local ? model?.identifier ?? "" : relayed)

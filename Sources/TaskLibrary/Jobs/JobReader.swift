@@ -97,7 +97,7 @@ package struct JobReader {
             return
         }
         var sources = withoutBadReplies(main, fields: fields)
-        let drawn = options.taught?.fill(&sources) ?? [:]
+        let taught = options.taught?.fill(&sources) ?? [:]
         let all = sources.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
         let doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
@@ -160,7 +160,7 @@ package struct JobReader {
         var marks = SplitMarks(
             of: sources.filter { answered.contains($0.source.number) }, readsColumn: readsColumn, hasTestFile: tested != nil)
         if let log = main.log, isTrained, tested == nil { marks.test(onLatestOf: rows, in: log.chronology, known: options.known) }
-        if marks.measure(on: drawn), tested == nil {
+        if marks.measure(on: taught), tested == nil {
             job.header.isLog = true
             notes.append("the test rows have the teacher's answers, so the figures state agreement with it; --test measures on your own")
         }

@@ -73,6 +73,8 @@ package struct TeacherAnswers: Sendable {
     /// The answers by the transcripts of their prompts, and the splits of those that measure.
     let answers: [String: String]
     let splits: [String: Split]
+    /// The task as the teacher was told it, by which a server knows the job's requests.
+    package var instruction: String?
 
     /// Whether they look like labels.
     package var areLabels: Bool { Array(answers.values).recurAsLabels }
@@ -88,9 +90,9 @@ package struct TeacherAnswers: Sendable {
         return columns.answer == nil && RowFields.mayEndInReply(name) ? nil : name
     }
 
-    /// Adds the answers to the rows, and returns the splits of those that measure, by line.
+    /// Adds the answers to the rows, and returns the splits of those rows by line.
     func fill(_ rows: inout [ParsedFile.Row]) -> [Int: Split] {
-        var measured: [Int: Split] = [:]
+        var filled: [Int: Split] = [:]
         for (index, (source, fields)) in rows.enumerated() where columns.readableAnswer(in: fields) == nil {
             guard let prompt = columns.wholeQuestion(in: fields)?.transcript, let answer = answers[prompt] else { continue }
             var members = fields.members
@@ -101,9 +103,9 @@ package struct TeacherAnswers: Sendable {
                 members[name] = .array(ChatMessage.all(of: turns).map { .object($0.members) })
             }
             rows[index].fields = JobFields(members)
-            measured[source.number] = splits[prompt]
+            filled[source.number] = splits[prompt] ?? .train
         }
-        return measured
+        return filled
     }
 }
 
@@ -118,7 +120,8 @@ extension [String] {
     /// Whether a model's answers are labels: short texts of which nine in ten recur, though its few calls have not shown each twice.
     package var recurAsLabels: Bool {
         let counts = map(LabelVerifier.key).tally
-        let areShort = counts.keys.allSatisfy { $0.count <= 120 && $0.first != "{" && $0.first != "[" }
+        // A single apology does not count.
+        let areShort = counts.allSatisfy { $0.value == 1 || $0.key.count <= 120 && $0.key.first != "{" && $0.key.first != "[" }
         return counts.count > 1 && counts.count <= AnswerSurvey.mostLabels && areShort && 10 * counts.values.count { $0 == 1 } <= count
     }
 }

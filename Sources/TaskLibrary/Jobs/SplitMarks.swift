@@ -34,11 +34,10 @@ struct SplitMarks {
         if count > 0 { notes.append("the latest \(counted(count, "different prompt")) are the test") }
     }
 
-    /// Gives these rows their splits, and returns true, unless there are none or the file states its own.
-    mutating func measure(on drawn: [Int: Split]) -> Bool {
-        guard stated.isEmpty, !drawn.isEmpty else { return false }
-        stated = drawn
-        return true
+    /// Gives a teacher's rows their splits, unless the file states its own, and returns whether any of them tests.
+    mutating func measure(on taught: [Int: Split]) -> Bool {
+        if stated.isEmpty { stated = taught.filter { $0.value != .train } }
+        return taught.keys.contains { stated[$0] == .sealed }
     }
 
     /// Reads the marks of rows with an answer.
