@@ -253,9 +253,9 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         }
         let given = [("--calls", calls != nil), ("--tokens", tokens != nil), ("--notes", notes != nil), ("--teacher", teacher != nil)]
         for case (let option, true) in given where means == .weights || means == .notesAndWeights && option != "--teacher" {
-            let teacher = option == "--calls" && means == .weights ? "--teacher to have rows answered, " : ""
+            let teacher = option == "--calls" && means == .weights ? "or --teacher to have rows answered, " : ""
             throw BadInput(
-                "\(option) would have no effect on training; add \(teacher)--by notes to improve the prompt alone, or leave it out")
+                "\(option) would have no effect on training; add --by notes to improve the prompt alone, \(teacher)or leave it out")
         }
         if means == .notes && precision == .fastest { throw BadInput("--precision fastest is for training; leave it out with notes") }
         try StageModel.check(settings, by: means)

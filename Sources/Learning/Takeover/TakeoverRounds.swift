@@ -21,7 +21,7 @@ struct TakeoverRounds: LearningRounds {
     /// The number of answers and feedback before which no round can be due, and the time of the last decision then.
     private var nextLook = (count: 0, since: 0.0)
 
-    /// The same, unless a rollback has led away from that result, so that the server finds its job anew.
+    /// `start`, unless a rollback has led away from that result, so that the server finds its job anew.
     private var origin: (scope: LocalModel.Scope, rows: [RoundCalls.Call])? {
         let current = models.current
         let isDescendant = current.identifier == models.record.start || current.model.map { $0.origin != nil } ?? true
