@@ -58,7 +58,7 @@ extension ServeRequest {
                 let (server, models) = try await LearningServer.takingOver(
                     address, for: self, learning: learning, given: given, encoder: options.encoder, host: host, runs: try openStore())
                 return try await server.during {
-                    let keeping = Task { await models.keepHistory() }
+                    let keeping = Task { try await models.keepHistory() }
                     defer { keeping.cancel() }
                     let result = try await listen(
                         models.cascade, first: models.current.model?.model, sure: models.sure, journal: server.journal)

@@ -29,7 +29,7 @@ extension LearningServer {
                 "the store '\(runs.folder.path)' has learned for another model, or without --fallback; name a separate store with --store")
         }
         try await models.restore(from: store.use, given: given, at: now)
-        var start = given?.model
+        var start = given?.model ?? (models.current.identifier == models.record.start ? models.current.model?.model : nil)
         if start == nil, let name = models.record.start.flatMap({ models.record.given[$0] }) {
             do { start = try await SureModel(named: name, host: host) } catch  where !(error is CancellationError) {
                 host.environment.notify(

@@ -45,8 +45,8 @@ final class LocalModels: Sendable {
     /// - Parameter sure: The promise that the owner asks for; nil for that of the model that is served first.
     init(in store: URL, fallback: String, sure: Double?, waiting: Int, host: ProgramHost) throws {
         let folder = store.appendingPathComponent(ServedFolders.folderName).appendingPathComponent("fallback")
-        let history = NoteFile<CascadeHistory>(folder.appendingPathComponent("traffic.json"))
-        let record = NoteFile<Record>(folder.appendingPathComponent("models.json"))
+        let history = Self.historyFile(in: folder)
+        let record = Self.recordFile(in: folder)
         let first = "none-" + Topic.digest([fallback]).prefix(10)
         cascade = Cascade(history: history.exists ? try history.read() : CascadeHistory(), tell: host.environment.notify)
         state = Mutex((Current(identifier: first), record.exists ? try record.read() : Record(), sure))
@@ -104,17 +104,17 @@ final class LocalModels: Sendable {
     func change(_ change: (inout Record) -> Void) throws {
         var changed = record
         change(&changed)
-        try NoteFile(folder.appendingPathComponent("models.json")).write(changed)
+        try Self.recordFile(in: folder).write(changed)
         state.withLock { $0.record = changed }
     }
 
-    func saveHistory() throws { try NoteFile(folder.appendingPathComponent("traffic.json")).write(cascade.history) }
+    func saveHistory() throws { try Self.historyFile(in: folder).write(cascade.history) }
 
     /// Saves the history whenever it has changed, until the task is cancelled.
-    func keepHistory() async {
+    func keepHistory() async throws {
         var saved = cascade.history
-        // Cancellation ends the wait, and the loop with it.
-        while (try? await Task.sleep(for: .seconds(2))) != nil {
+        while true {
+            try await Task.sleep(for: .seconds(2))
             guard case let history = cascade.history, history != saved else { continue }
             saved = history
             do { try saveHistory() } catch { host.environment.notify("the traffic could not be stored: \(errorMessage(for: error))") }
@@ -141,6 +141,10 @@ final class LocalModels: Sendable {
             cascade.serve(served)
         }
     }
+
+    private static func historyFile(in folder: URL) -> NoteFile<CascadeHistory> { NoteFile(folder.appendingPathComponent("traffic.json")) }
+
+    private static func recordFile(in folder: URL) -> NoteFile<Record> { NoteFile(folder.appendingPathComponent("models.json")) }
 
     /// The file with a learned model's origin, which is an empty list if it has none.
     private func origin(of identifier: String) -> NoteFile<[LocalModel.Scope]> {

@@ -61,7 +61,8 @@ struct RoundCalls {
         let tested = Set(test.map(\.question))
         let learned = all.filter { answers[$0.question] != nil && !tested.contains($0.question) }.suffix(learning.window)
         // A model keeps its labels as text, and an answer that only one request has may be personal.
-        let uses = learned.map(\.answer).recurAsLabels ? learned.map(\.answer).tally : [:]
+        let texts = learned.map(\.answer)
+        let uses = texts.recurAsLabels ? texts.tally : [:]
         let corrected = Set(corrections.map(\.question))
         self.test = test
         training = learned.filter { uses[$0.answer] != 1 }

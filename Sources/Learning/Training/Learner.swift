@@ -193,18 +193,15 @@ actor Learner {
 
     /// Ends a finished round, and serves its result if that was promoted.
     private func conclude(_ round: LearningRound, _ decision: RoundDecision) throws {
-        let reason = decision.reason
-        let now = clock.secondsSince1970()
-        if let result = decision.result {
-            try rounds.serve(result)
-            try journal.store.end(round.number, outcome: "promoted", reason: reason, at: now, serving: result, of: decision.run)
-            try journal.store.tryMemoryAgain()
-        } else {
-            try journal.store.end(round.number, outcome: "refused", reason: reason, at: now, serving: nil)
-        }
+        let isPromoted = decision.result != nil
+        if let result = decision.result { try rounds.serve(result) }
+        try journal.store.end(
+            round.number, outcome: isPromoted ? "promoted" : "refused", reason: decision.reason, at: clock.secondsSince1970(),
+            serving: decision.result, of: decision.run)
+        if isPromoted { try journal.store.tryMemoryAgain() }
         try LessonFiles(folder: runs.folder).removeAll()
-        let outcome = decision.result == nil ? "rejected" : "now serving"
-        environment.notify("\(outcome) the \(rounds.subject) of \(decision.source): \(PlainWords.sentence(reason))")
+        let outcome = isPromoted ? "now serving" : "rejected"
+        environment.notify("\(outcome) the \(rounds.subject) of \(decision.source): \(PlainWords.sentence(decision.reason))")
     }
 
     private func end(_ round: LearningRound, failure: String) throws {
