@@ -56,10 +56,9 @@ extension CommandLineTests {
                 for arm in arms {
                     #expect(arm["name"] is String && arm["estimate"] is Double && arm["low"] is Double && arm["high"] is Double)
                 }
-                // What is studied in place of a language model samples no tokens, and `ti-prego` only scores given episodes.
-                #expect(
-                    record.model.weightsHash.isEmpty || slug == "ti-prego"
-                        || record.arms.contains { $0.tokens.allSatisfy { $0.sampled + $0.evaluated > 0 } })
+                // A study of judges only scores texts. Tokens are not counted without a language model, nor for `ti-prego`.
+                let usesModel = record.arms.contains { $0.tokens.allSatisfy { $0.sampled + $0.evaluated + $0.scored > 0 } }
+                #expect(usesModel || record.model.weightsHash.isEmpty || slug == "ti-prego")
                 #expect(!FileManager.default.fileExists(atPath: place.folder.appendingPathComponent("Atlas").path))
             }
         }

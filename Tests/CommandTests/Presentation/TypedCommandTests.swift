@@ -109,7 +109,7 @@ extension CommandLineTests {
                 try FileManager.default.copyItem(at: record, to: records.appendingPathComponent("rlg.json"))
 
                 let program = place.start(TinyRun.arguments("--no-gate", generations: 3) + Self.models)
-                #expect(await program.reaches { $0.contains("generation 3 of 3") })
+                #expect(await program.reaches { $0.contains("generation 2 of 3") })
                 program.send(SIGINT)
                 #expect(try await program.end().code == 130)
                 let runs = try #require(try json(try await place.run("runs", "--json").output) as? [[String: Any]])
