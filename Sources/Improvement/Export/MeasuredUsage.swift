@@ -14,7 +14,7 @@ import Texts
 /// Decoding is greedy: every run measures that beside its samples, `improve` and `apply` use nothing else, and it gives the same answer
 /// in every program. Only a run that has no greedy figure exports the temperature of its samples.
 struct MeasuredUsage {
-    /// The base's metadata with these defaults; nil if a service trained the run and its tokenizer is not on this machine.
+    /// The base's metadata with these defaults; nil if a service trained the run, and its files are missing here or unsupported.
     let metadata: ModelMetadata?
     /// The run's conversation format; nil in the same case.
     let conversation: ConversationEncoder?
@@ -38,7 +38,8 @@ struct MeasuredUsage {
             (metadata, conversation) = (nil, nil)
             summary = ExportSummary.Usage(
                 conversation: format, stopTokens: [], temperature: temperature, maximumTokens: maximumTokens, isConstrained: isConstrained,
-                templateFault: "the base model's tokenizer is not on this machine (name its folder with --set backend.tokenizer=DIR)")
+                templateFault: "the base model's architecture cannot run here, or its tokenizer is not on this machine (name its folder "
+                    + "with --set backend.tokenizer=DIR)")
             return
         }
         let encoder = try RunConversation(of: manifest, on: shelf, tokenizer: tokenizer).encoder
@@ -98,7 +99,11 @@ struct MeasuredUsage {
             let folder = tokenizer.isEmpty ? LocalText.folder(of: address) : URL(fileURLWithPath: tokenizer),
             FileManager.default.fileExists(atPath: folder.path)
         else { return nil }
-        return try ModelMetadata(folder)
+        // A service trains architectures that cannot run here, and their adapters are still exported.
+        do throws(ModelDirectoryError) { return try ModelMetadata(folder) } catch {
+            guard case .configuration(.unsupported) = error else { throw error }
+            return nil
+        }
     }
 
     /// The most tokens that the run allowed a response before its stop token.

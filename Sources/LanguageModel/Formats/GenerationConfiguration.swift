@@ -41,11 +41,15 @@ public struct GenerationConfiguration: Hashable, Sendable {
         try ConfigurationDocument.load(GenerationConfiguration.self, from: url)
     }
 
+    /// Reads the file in a model's folder; nil if there is none.
+    static func load(in folder: URL) throws(ConfigurationError) -> GenerationConfiguration? {
+        let file = folder.appendingPathComponent(fileName)
+        return FileManager.default.fileExists(atPath: file.path) ? try load(from: file) : nil
+    }
+
     /// Reads the file in a model's folder; without one, the tokens are those of the model's configuration.
     package static func load(in folder: URL, of model: ModelConfiguration) throws(ConfigurationError) -> GenerationConfiguration {
-        let file = folder.appendingPathComponent(fileName)
-        if FileManager.default.fileExists(atPath: file.path) { return try load(from: file) }
-        return GenerationConfiguration(eosTokenIDs: model.eosTokenIDs, padTokenID: model.padTokenID)
+        try load(in: folder) ?? GenerationConfiguration(eosTokenIDs: model.eosTokenIDs, padTokenID: model.padTokenID)
     }
 
     /// The tokens that end a model's response, the usual one first.

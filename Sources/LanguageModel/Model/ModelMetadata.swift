@@ -36,10 +36,18 @@ package struct ModelMetadata: Sendable {
         } catch {
             throw .configuration(error)
         }
-        do { tokenizer = try BPETokenizer(tokenizerJSON: folder.appendingPathComponent("tokenizer.json")) } catch {
+        let template: ChatTemplate?
+        do { template = try ChatTemplate.load(from: folder) } catch { throw .conversation(error) }
+        chatTemplate = template
+        // Gemma 3's text models share a tokenizer with those that see images, but have no embedding for its last special token.
+        let rows = configuration.vocabularySize
+        let turnMarks = ["bos_token", "eos_token"].compactMap { template?.marks[$0] }
+        func isUnused(_ token: AddedToken) -> Bool {
+            token.isSpecial && token.id >= rows && !turnMarks.contains(token.content) && template?.text.contains(token.content) != true
+        }
+        do { tokenizer = try BPETokenizer(tokenizerJSON: folder.appendingPathComponent("tokenizer.json"), omitting: isUnused) } catch {
             throw .tokenizer(error)
         }
-        do { chatTemplate = try ChatTemplate.load(from: folder) } catch { throw .conversation(error) }
         try checkVocabulary(of: folder.path)
     }
 

@@ -183,15 +183,22 @@ public struct BPETokenizer: Sendable {
 extension BPETokenizer {
     /// Reads a `tokenizer.json`.
     /// - Throws: `TokenizerError`; parts that this engine does not have are refused by name.
-    public init(tokenizerJSON url: URL) throws(TokenizerError) {
+    public init(tokenizerJSON url: URL) throws(TokenizerError) { try self.init(tokenizerJSON: url) { _ in false } }
+
+    /// Reads a `tokenizer.json` without some of its last added tokens, whose spellings are then ordinary text.
+    init(tokenizerJSON url: URL, omitting omits: (AddedToken) -> Bool) throws(TokenizerError) {
         let data: Data
         do { data = try ModelFile.text(at: url) } catch { throw .unreadable(file: url.path, reason: error.reason) }
-        try self.init(json: data, name: url.path)
+        try self.init(json: data, name: url.path, omitting: omits)
     }
 
     /// Reads the contents of a `tokenizer.json`; `name` stands for it in errors.
     /// - Throws: `TokenizerError`; parts that this engine does not have are refused by name.
     public init(json data: Data, name: String = "tokenizer.json") throws(TokenizerError) {
+        try self.init(json: data, name: name) { _ in false }
+    }
+
+    private init(json data: Data, name: String, omitting omits: (AddedToken) -> Bool) throws(TokenizerError) {
         let document: JSONValue
         do { document = try JSONValue.read([UInt8](data)) } catch { throw .unreadable(file: name, reason: error.description) }
         guard document.members != nil else { throw .unreadable(file: name, reason: "it must hold one JSON object") }
@@ -199,7 +206,8 @@ extension BPETokenizer {
         // Files as old as GPT-2's leave the type out; only this one has merges.
         let type = model["type"]?.string ?? (model["merges"] == nil ? model.kind : "BPE")
         guard type == "BPE" else { throw .unsupported(file: name, field: "model.type", found: type, supported: "BPE") }
-        let added = try Self.addedTokens(document["added_tokens"] ?? .array([]), file: name)
+        var added = try Self.addedTokens(document["added_tokens"] ?? .array([]), file: name).sorted { $0.id < $1.id }
+        while let last = added.last, omits(last), model["vocab"]?[last.content] == nil { added.removeLast() }
         let (ids, spellings) = try Self.vocabulary(model["vocab"], added: added, file: name)
         let parts = try TokenizerParts(document, ids: ids, file: name)
         let merges = try Self.merges(model["merges"], ids: ids, file: name)

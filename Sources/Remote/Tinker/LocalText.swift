@@ -3,25 +3,22 @@ import Backends
 public import Foundation
 public import LanguageModel
 
-/// The tokenization of a model in a local directory: configuration and tokenizer, no weights.
+/// The tokenization of a model of any architecture in a local directory: configuration and tokenizer, no weights.
 public struct LocalText: RemoteText {
     private var conversation: ConversationEncoder
-    private let configuration: ModelConfiguration
+    private let limits: TextLimits
     private let ends: Set<TokenID>
-    private let firstEnd: TokenID?
 
     /// Reads `config.json`, `tokenizer.json`, and the chat template if there is one.
     ///
     /// - Parameter conversation: The name of a conversation format; `auto` for the one of the model's own files.
     /// - Throws: `ConfigurationError`, `TokenizerError` or `ConversationError`.
     public init(_ directory: URL, conversation name: String = ConversationFormat.automatic) throws {
-        configuration = try ModelConfiguration.load(from: directory.appendingPathComponent("config.json"))
+        limits = try TextLimits(folder: directory)
         let tokenizer = try BPETokenizer(tokenizerJSON: directory.appendingPathComponent("tokenizer.json"))
         let template = try ChatTemplate.load(from: directory)
         conversation = try ConversationEncoder(ConversationFormat(named: name, template: template), tokenizer: tokenizer)
-        let listed = try GenerationConfiguration.load(in: directory, of: configuration).stopTokens(of: configuration)
-        firstEnd = listed.first
-        ends = Set(listed).union([conversation.endOfTurn].compactMap(\.self))
+        ends = Set(limits.stopTokens).union([conversation.endOfTurn].compactMap(\.self))
     }
 
     /// Reads the directory that a user names, or the base model's if that is a local directory.
@@ -59,10 +56,10 @@ public struct LocalText: RemoteText {
     public var templateDigest: String? { conversation.format.templateDigest }
 
     /// The model's positions.
-    public var contextLength: Int { configuration.maxPositions }
+    public var contextLength: Int { limits.contextLength }
 
     /// The end of a turn in the conversation format, else the first end-of-text token.
-    public var endOfTurn: TokenID? { conversation.endOfTurn ?? firstEnd }
+    public var endOfTurn: TokenID? { conversation.endOfTurn ?? limits.stopTokens.first }
 
     /// The end-of-text tokens of the model's files, and the end of a turn.
     public var stopTokens: Set<TokenID> { ends }

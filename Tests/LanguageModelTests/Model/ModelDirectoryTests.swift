@@ -241,6 +241,40 @@ struct ModelDirectoryTests {
         }
     }
 
+    /// Fills the model's 264 rows with added tokens, and adds `<image>` beyond them.
+    private func addTokenBeyondTable(in folder: URL, isSpecial: Bool) throws {
+        let file = folder.appendingPathComponent("tokenizer.json")
+        var document = try #require(try JSONSerialization.jsonObject(with: Data(contentsOf: file)) as? [String: Any])
+        var added = try #require(document["added_tokens"] as? [[String: Any]])
+        added += (257..<264).map { ["id": $0, "content": "<unused\($0)>", "special": true] }
+        added.append(["id": 264, "content": "<image>", "special": isSpecial])
+        document["added_tokens"] = added
+        try JSONSerialization.data(withJSONObject: document).write(to: file)
+    }
+
+    @Test("a special token without an embedding, as Gemma 3 has one, becomes ordinary text")
+    func tokenBeyondTable() throws {
+        let model = try model()
+        try withSaved(model) { folder in
+            try addTokenBeyondTable(in: folder, isSpecial: true)
+            let tokenizer = try ModelDirectory(folder).tokenizer
+            #expect(tokenizer.vocabularySize == 264)
+            #expect(tokenizer.encode("<unused263><image>", allowSpecial: true) == [263] + model.tokenizer.encode("<image>"))
+        }
+    }
+
+    @Test("a token without an embedding is refused if a text or the template can produce it", arguments: [false, true])
+    func neededTokenBeyondTable(isInTemplate: Bool) throws {
+        try withSaved(try model()) { folder in
+            try addTokenBeyondTable(in: folder, isSpecial: isInTemplate)
+            if isInTemplate {
+                try Data("<image>{{ messages[0].content }}".utf8).write(to: folder.appendingPathComponent("chat_template.jinja"))
+            }
+            let error = try #require(throws: ModelDirectoryError.self) { try ModelDirectory(folder) }
+            #expect(error.description.contains("265 tokens"), "\(error)")
+        }
+    }
+
     @Test("a tokenizer with more tokens than the model is refused")
     func largeTokenizer() throws {
         try withSaved(try model()) { folder in
