@@ -2,8 +2,9 @@ import Foundation
 
 /// Certifies a confidence threshold above which answers are right at least so often (Learn then Test, arXiv:2110.01052).
 ///
-/// Validation rows fix a sequence of thresholds from strict to lax. Each is then tested on the test rows by an exact binomial test, and
-/// the first failure ends the sequence. So a threshold whose answers fall short is certified in at most 5 % of all draws of the test rows.
+/// Validation rows fix a sequence of thresholds from strict to lax, and one or two starts that share the level. Each threshold is then
+/// tested on the test rows by an exact binomial test. A success hands its level on, and a failure loses it (Wiens's fallback procedure).
+/// So a threshold whose answers fall short is certified in at most 5 % of all draws of the test rows.
 package struct LearnThenTest: Sendable {
     /// A judged answer.
     package struct Sample: Sendable {
@@ -38,6 +39,8 @@ package struct LearnThenTest: Sendable {
     package static let level = 0.05
     /// The most thresholds of a sequence.
     private static let steps = 200
+    /// The share of the level that a second, stricter start gets.
+    private static let stricterShare = 0.3
 
     /// The share of the selected answers that must be right, above 0 and below 1.
     package let accuracy: Double
@@ -54,18 +57,20 @@ package struct LearnThenTest: Sendable {
     package func outcome(validation: [Sample], test: [Sample]) -> Outcome {
         let tested = Self.selections(of: test)
         var certified: Selection?
-        for threshold in thresholds(from: validation, testRows: test.count) {
+        var level = 0.0
+        for (threshold, share) in sequence(from: validation, testRows: test.count) {
+            level += share * Self.level
+            if level == 0 { continue }
             let reached = tested.last { $0.threshold >= threshold }
             let selection = Selection(threshold: threshold, count: reached?.count ?? 0, right: reached?.right ?? 0)
-            guard isShown(right: selection.right, of: selection.count) else { break }
-            certified = selection
+            if isShown(right: selection.right, of: selection.count, at: level) { certified = selection } else { level = 0 }
         }
         if let certified { return .certified(certified) }
         func lowerBound(_ selection: Selection) -> Double { wilsonInterval(successes: selection.right, of: selection.count).low }
         let best = tested.max { lowerBound($0) < lowerBound($1) } ?? Selection(threshold: 1, count: 0, right: 0)
         guard Double(best.right) > accuracy * Double(best.count) else { return .tooManyErrors(best) }
         var factor = 1.25
-        while !isShown(right: Int(factor * Double(best.right)), of: Int(factor * Double(best.count))) {
+        while !isShown(right: Int(factor * Double(best.right)), of: Int(factor * Double(best.count)), at: Self.level) {
             factor *= 1.1
             // A lead this small is the luck of having picked the best of all selections.
             if factor > 10 && best.right < best.count { return .tooManyErrors(best) }
@@ -73,10 +78,13 @@ package struct LearnThenTest: Sendable {
         return .tooFewRows(best, lacking: Int(((factor - 1) * Double(test.count)).rounded(.up)))
     }
 
-    private func isShown(right: Int, of count: Int) -> Bool { binomialTail(right, of: count, chance: accuracy) <= Self.level }
+    private func isShown(right: Int, of count: Int, at level: Double) -> Bool { binomialTail(right, of: count, chance: accuracy) <= level }
 
-    /// The sequence, which begins with the threshold that is most likely to pass: a stricter one has too few rows, a laxer one more errors.
-    private func thresholds(from validation: [Sample], testRows: Int) -> [Double] {
+    /// The thresholds, each with the share of the level that starts at it.
+    ///
+    /// The main start is the threshold that is most likely to pass: a stricter one has too few rows, a laxer one more errors. The
+    /// constants were chosen in simulations with 40 to 500 validation rows.
+    private func sequence(from validation: [Sample], testRows: Int) -> [(threshold: Double, share: Double)] {
         let all = Self.selections(of: validation)
         func expectedRows(_ selection: Selection) -> Double { Double(testRows * selection.count) / Double(validation.count) }
         func margin(_ selection: Selection) -> Double {
@@ -86,11 +94,17 @@ package struct LearnThenTest: Sendable {
         let large = all.indices.filter { expectedRows(all[$0]) >= Double(fewestAnswers) }
         guard let last = all.indices.last else { return [] }
         let best = large.max { margin(all[$0]) < margin(all[$1]) } ?? last
-        // A lucky run of right answers makes the best look too lax. In simulations a slightly stricter start certifies more often.
+        // A lucky run of right answers makes the best look too lax, and the more so with few validation rows.
+        let shrinkage = min(0.85, max(0.5, 1 - 2.5 / Double(validation.count).squareRoot()))
         let ample = all.firstIndex { expectedRows($0) >= 1.6 * Double(fewestAnswers) } ?? best
-        let first = max(Int(0.85 * Double(best)), min(best, ample))
-        let places = Array(stride(from: first, to: last, by: 1 + all.count / Self.steps)) + [last]
-        return places.map { all[$0].threshold }
+        let main = max(Int(shrinkage * Double(best)), min(best, ample))
+        // A large test can spare some of its level for the case that the main start is still too lax.
+        let stricter = Int(0.55 * Double(main))
+        let hasRowsToSpare = stricter < main && expectedRows(all[stricter]) >= 2.5 * Double(fewestAnswers)
+        let shares = hasRowsToSpare ? [stricter: Self.stricterShare, main: 1 - Self.stricterShare] : [main: 1]
+        // Thresholds between the starts could only lose the stricter one's level before the main one gets it.
+        let later = stride(from: main, to: last, by: 1 + all.count / Self.steps)
+        return Set(shares.keys).union(later).union([last]).sorted().map { (all[$0].threshold, shares[$0] ?? 0) }
     }
 
     /// The selection of each confidence that occurs, the strictest first.

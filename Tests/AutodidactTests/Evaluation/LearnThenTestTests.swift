@@ -14,27 +14,30 @@ struct LearnThenTestTests {
     }
 
     /// The threshold that each of a thousand draws certifies, if any.
-    private func thresholds(accuracy: Double, error: (Double) -> Double) -> [Double] {
+    private func thresholds(accuracy: Double, testRows: Int = 400, error: (Double) -> Double) -> [Double] {
         (0..<1_000).compactMap { draw -> Double? in
             let key = SeedTree(root: 7)("draw", draw)
             let validation = samples(100, key: key("validation"), error: error)
             let outcome = LearnThenTest(accuracy: accuracy).outcome(
-                validation: validation, test: samples(400, key: key("test"), error: error))
+                validation: validation, test: samples(testRows, key: key("test"), error: error))
             guard case .certified(let selection) = outcome else { return nil }
             return selection.threshold
         }
     }
 
-    @Test("of a thousand draws at most 5 % certify a threshold that breaks the promise, and many certify one")
-    func guarantee() {
+    /// With a thousand test rows a single start certifies in only about 750 draws.
+    @Test(
+        "of a thousand draws at most 5 % certify a threshold that breaks the promise, and many certify one",
+        arguments: [(400, 350), (1_000, 900)])
+    func guarantee(testRows: Int, certifying: Int) {
         // Above a threshold t the error rate is 0.2 (1 − t)², which exceeds 5 % below 0.5.
-        let certified = thresholds(accuracy: 0.95) { 0.6 * (1 - $0) * (1 - $0) }
+        let certified = thresholds(accuracy: 0.95, testRows: testRows) { 0.6 * (1 - $0) * (1 - $0) }
         #expect(certified.count { $0 < 0.5 } <= 50)
-        #expect(certified.count >= 350)
+        #expect(certified.count >= certifying)
     }
 
-    @Test("answers that fall just short at every confidence are certified in at most 5 % of the draws")
-    func justShort() { #expect(thresholds(accuracy: 0.9) { _ in 0.105 }.count <= 50) }
+    @Test("answers that fall just short at every confidence are certified in at most 5 % of the draws", arguments: [400, 1_000])
+    func justShort(testRows: Int) { #expect(thresholds(accuracy: 0.9, testRows: testRows) { _ in 0.105 }.count <= 50) }
 
     @Test("the fewest answers without an error certify, and one fewer do not", arguments: [(0.95, 59), (0.99, 299)])
     func fewest(accuracy: Double, count: Int) {
