@@ -21,12 +21,12 @@ def chat() -> bool:
     """A streamed tool call, whose message goes back as the client has parsed it."""
     tools: Any = [{"type": "function", "function": FUNCTION}]
     with client.chat.completions.stream(
-        model="gpt-4o", messages=asked, tools=tools, tool_choice="required", parallel_tool_calls=False
+        model="any-model", messages=asked, tools=tools, tool_choice="required", parallel_tool_calls=False
     ) as stream:
         message: Any = stream.get_final_completion().choices[0].message
     call = message.tool_calls[0]
     result = {"role": "tool", "tool_call_id": call.id, "content": str(2 * json.loads(call.function.arguments)["n"])}
-    answer = client.chat.completions.create(model="gpt-4o", messages=[*asked, message, result], tools=tools, max_tokens=4)
+    answer = client.chat.completions.create(model="any-model", messages=[*asked, message, result], tools=tools, max_tokens=4)
     return answer.usage is not None and 0 < answer.usage.completion_tokens <= 4
 
 
@@ -43,8 +43,8 @@ def responses() -> bool:
 
 def structured() -> bool:
     """A structured output, and a further question."""
-    message: Any = client.chat.completions.parse(model="gpt-4o", messages=asked, response_format=Choice).choices[0].message
-    client.chat.completions.create(model="gpt-4o", messages=[*asked, message, {"role": "user", "content": "Why?"}], max_tokens=4)
+    message: Any = client.chat.completions.parse(model="any-model", messages=asked, response_format=Choice).choices[0].message
+    client.chat.completions.create(model="any-model", messages=[*asked, message, {"role": "user", "content": "Why?"}], max_tokens=4)
     return isinstance(message.parsed, Choice)
 
 

@@ -63,7 +63,8 @@ package struct SureModel: Sendable {
     /// The answer to each question; that to one which is novel or too long for the model is empty, and not sure.
     package func answers(to questions: [AskedConversation]) async throws -> [(response: String, confidence: Double?, isSure: Bool)] {
         zip(questions, try await answering(questions.map { rule.admits($0) ? $0 : nil })).map { question, answer in
-            (answer?.response ?? "", answer?.confidence, answer.map { rule.isSure(of: $0, to: question) } ?? false)
+            let isSure = answer.map { rule.isSure(of: $0, to: question) } ?? false
+            return (card.job.restoringNulls(in: answer?.response ?? ""), answer?.confidence, isSure)
         }
     }
 }

@@ -19,17 +19,29 @@ struct TeacherAsking {
     private let prompts: [AskedConversation]
     /// The turns that precede each prompt.
     private let opening: [ConversationTurn]
+    /// The labels that the given answers show; empty if they are no labels.
+    private let labels: [String]
+    /// Rows with a given label that the teacher does not see as examples, and on which it is checked.
+    private let checks: [(prompt: AskedConversation, answer: String)]
     private let file: LabelFile
     /// The answers so far, by transcript; nil for a response that could not be used, which the file does not keep.
     private var answers: [String: String?]
     /// Whether a whole batch has failed, so that further calls would be wasted.
     private var hasGivenUp = false
+    /// Whether a response of a remote teacher has been cut off, so that later ones get room for reasoning.
+    private var reasons = false
+    /// The responses that were cut off, and not asked for again.
+    private var cutOff = 0
     private let environment: RunEnvironment
 
     /// The rows that are asked about at once.
     private static let batch = 16
+    /// The token limit of a response until one is cut off.
+    private static let usualTokens = 1_024
     /// The given answers that the teacher sees as examples.
     private static let examples = 8
+    /// The rows of a check of the teacher; fewer would say nothing.
+    private static let checkedRows = 8...32
     /// The most answers after which rows are still chosen, since the cost of a choice grows with them.
     private static let mostChosen = 3_000
     /// The calls that are not worth a connection, whose probes would take most of them.
@@ -48,24 +60,28 @@ struct TeacherAsking {
         }
         let key = SeedTree(root: request.seed)("teacher")
         let given = rows.given.map(\.answer)
-        let labels = Set((learned?.job.labels ?? []) + (request.kind == .labels || given.recurAsLabels ? given : [])).sorted()
+        let givenLabels = request.kind == .labels || ModelAnswers(given).areLabels ? given : []
+        labels = Set((learned?.job.labels ?? []) + givenLabels).sorted()
         let listing = PreparedJob.listing(labels)
         let described = (request.instruction ?? learned?.instruction)?.withoutOuterSpace
         let lists = labels.count > 1 && listing.count <= PreparedJob.longestLabelList.atEndpoint && described?.contains(listing) != true
         let system = [rows.system, described, lists ? listing : nil].compactMap(\.self).filter { !$0.isEmpty }.joined(separator: "\n\n")
         let shown = rows.given.filter { $0.prompt.unlessPlain == nil }.prefix(20 * Self.examples).map(\.self)
-        let examples = shown.drawn(Self.examples, key: SeedTree(root: 0)("examples")).flatMap {
-            $0.prompt.turns + [ConversationTurn(.assistant, $0.answer)]
-        }
-        opening = (system.isEmpty ? [] : [ConversationTurn(.system, system)]) + examples
+        let examples = shown.drawn(Self.examples, key: SeedTree(root: 0)("examples"))
+        let exampleTurns = examples.flatMap { $0.prompt.turns + [ConversationTurn(.assistant, $0.answer)] }
+        opening = (system.isEmpty ? [] : [ConversationTurn(.system, system)]) + exampleTurns
+        let unseen = rows.given.filter { row in !examples.contains { $0.prompt == row.prompt } }
+        let checkCount = min(unseen.count, Self.checkedRows.upperBound, (request.calls ?? ImprovementRequest.defaultCalls) / 6)
+        let isChecked = !givenLabels.isEmpty && Self.checkedRows.contains(checkCount)
+        checks = isChecked ? unseen.drawn(checkCount, key: SeedTree(root: 0)("checks")) : []
         // Another teacher, or another task, must not find these answers.
-        let digest = ContentHash.hexadecimal(of: [request.teacher ?? "", system].joined(separator: "\n")).prefix(8)
+        let digest = ContentHash.hexadecimal(of: [teacher.exactName, system].joined(separator: "\n")).prefix(8)
         let path = request.path(beside: ".teacher-\(digest)" + JobFiles.answersSuffix)
         guard FileManager.default.isWritableFile(atPath: URL(fileURLWithPath: path).deletingLastPathComponent().path) else {
             throw BadInput("--teacher keeps its answers beside \(request.file), where no file can be written; copy it to a folder of yours")
         }
         file = try LabelFile(extending: path)
-        let current = Set(rows.prompts.map(\.transcript))
+        let current = Set((rows.prompts + checks.map(\.prompt)).map(\.transcript))
         answers = Dictionary(try file.answers().filter { current.contains($0.prompt) }.map { ($0.prompt, $0.label) }) { $1 }
         prompts = rows.prompts.map { (order: key(named: $0.transcript).key, prompt: $0) }.sorted { $0.order < $1.order }.map(\.prompt)
         self.request = request
@@ -78,9 +94,9 @@ struct TeacherAsking {
     ///
     /// - Throws: `BadInput` if the calls are too few for a job, or the first responses cannot be used; the errors of the teacher.
     mutating func run() async throws -> TeacherAnswers {
-        let affordable = min(calls, prompts.count)
+        let affordable = min(calls - checks.count, prompts.count)
         guard affordable + rows.given.count >= JobOutline.fewestRows, affordable >= 2 * Self.batch else {
-            let remedy = calls < prompts.count ? "raise --calls" : "add rows without an answer"
+            let remedy = affordable < prompts.count ? "raise --calls" : "add rows without an answer"
             throw BadInput("--teacher can answer \(counted(affordable, "row")), which is too few to learn from and test on; \(remedy)")
         }
         let tested = rows.hasTest ? 0 : min(1_000, max(12, affordable / 5))
@@ -88,13 +104,29 @@ struct TeacherAsking {
         if prompts.contains(where: isOpen), answers.isEmpty || calls - answers.count > Self.fewestCalls {
             try await ProgramHost.with(.sandbox, in: environment) { host in try await ask(first: Array(measured), host: host) }
         }
-        let usable = answers.compactMapValues(\.self)
+        var usable = answers.compactMapValues(\.self)
+        let checked = checks.compactMap { row in usable.removeValue(forKey: row.prompt.transcript).map { (own: row.answer, said: $0) } }
         let rest = affordable - usable.count > Self.fewestCalls ? " Some calls gave no answer, and the same command tries them again." : ""
         environment.notify("The teacher has answered \(usable.count) of \(counted(prompts.count, "row")), kept in \(file.path)." + rest)
+        if !checked.isEmpty { environment.notify(Self.remark(on: checked)) }
+        if cutOff > 0 {
+            environment.notify(
+                "warning: \(counted(cutOff, "response")) of the teacher reached the token limit, so the hardest rows may be missing from "
+                    + "training and test; repeat the command with a higher --maximum-tokens")
+        }
         let splits = measured.enumerated().map { ($1.transcript, $0 < tested ? Split.sealed : .heldOut) }
         var taught = rows.adding(usable, splits: Dictionary(splits) { first, _ in first })
         taught.instruction = request.instruction
         return taught
+    }
+
+    /// A note on the teacher's answers to rows with a given label, or a warning if over a quarter differ.
+    private static func remark(on checked: [(own: String, said: String)]) -> String {
+        let right = checked.count { LabelVerifier.key($0.own) == LabelVerifier.key($0.said) }
+        let figure = "the teacher gives your label for \(right) of \(checked.count) of your rows"
+        if 4 * right >= 3 * checked.count { return "note: \(figure)" }
+        return "warning: \(figure), so its answers may teach worse than your rows alone; name a stronger teacher, change --instruction, "
+            + "or measure on your own answers with --test"
     }
 
     private func isOpen(_ prompt: AskedConversation) -> Bool { answers[prompt.transcript] == nil }
@@ -108,7 +140,7 @@ struct TeacherAsking {
         let known = rows.given.prefix(Self.mostChosen / 3)
         var guesser: (any LabelGuesser)?
         // The encoder must work before the first call is paid for.
-        if calls < prompts.count {
+        if calls - checks.count < prompts.count {
             let encoder = try await LabelEncoder(named: request.embeddings ?? LabelEncoder.defaultName, environment: environment)
             guesser = try await encoder.classifier(of: (pool + known.map(\.prompt)).map(\.transcript))
         }
@@ -118,7 +150,8 @@ struct TeacherAsking {
             settings: try RemoteSettings.resolved(request.backendSettings, for: [teacher.model]), host: host)
         environment.notify(
             "Asking the teacher, in at most \(counted(meter.limit.calls, "call")). After an interruption the same command continues.")
-        let work = LongWork("asking the teacher", of: min(meter.limit.calls, prompts.count(where: isOpen)), "rows", isCountedBelow: false)
+        let openRows = (checks.map(\.prompt) + prompts).count(where: isOpen)
+        let work = LongWork("asking the teacher", of: min(meter.limit.calls, openRows), "rows", isCountedBelow: false)
         defer { work.end() }
         var room: Int { hasGivenUp ? 0 : min(Self.batch, meter.limit.calls - meter.spent.calls) }
         func askInOrder(_ asked: [AskedConversation]) async throws {
@@ -129,10 +162,10 @@ struct TeacherAsking {
                 work.advance(by: next.count)
             }
         }
-        try await askInOrder(measured)
+        try await askInOrder(checks.map(\.prompt) + measured)
         if var guesser {
             // Other answers than labels cannot be guessed, so their rows are chosen to cover the file.
-            let areLabels = request.kind == .labels || (known.map(\.answer) + answers.values.compactMap(\.self)).recurAsLabels
+            let areLabels = request.kind == .labels || ModelAnswers(known.map(\.answer) + answers.values.compactMap(\.self)).areLabels
             func label(of row: Int) -> String? { areLabels ? answers[pool[row].transcript].flatMap(\.self) : nil }
             var closed = Set(pool.indices.filter { !isOpen(pool[$0]) })
             for row in closed.sorted().prefix(Self.mostChosen) { guesser.learn(label(of: row), of: row) }
@@ -151,18 +184,28 @@ struct TeacherAsking {
 
     /// Asks about some rows at once, and keeps their answers even if some calls fail.
     private mutating func answer(_ asked: [AskedConversation], by policy: any Policy) async throws {
-        let options = SamplingOptions.greedy(maximumTokens: request.maximumTokens ?? min(1_024, policy.contextLength / 2))
+        let limit = min(reasons ? NoteImprover.reasoningTokens : Self.usualTokens, policy.contextLength / 2)
+        let options = SamplingOptions.greedy(maximumTokens: request.maximumTokens ?? limit)
+        let isLocal = teacher.model.url == nil
+        // A small model would explain its label, or invent one.
+        let decoding = Decoding(isLocal && labels.count > 1 && !policy.opensThoughts ? .labels(labels) : .open)
         let conversations = asked.map(conversation)
+        let questions = conversations.map { Question(asking: $0) }
         let requests = try conversations.map { SamplingRequest(prompt: try policy.prompt(of: $0), count: 1, key: SeedTree(root: 0)) }
         let fitting = requests.indices.filter { requests[$0].prompt.count < policy.contextLength }
         var fault = "the rows are too long for it"
         var failure: (any Error)?
+        var cut: [Int] = []
         for prompt in asked { answers[prompt.transcript] = .some(nil) }
         try await withThrowingTaskGroup(of: ([Int], Result<[[Completion]], any Error>).self) { group in
             // A local model computes a batch faster than its rows.
-            for part in teacher.model.url == nil ? [fitting] : fitting.map({ [$0] }) {
+            for part in isLocal ? [fitting] : fitting.map({ [$0] }) {
                 group.addTask {
-                    do { return (part, .success(try await policy.sample(part.map { requests[$0] }, options: options))) } catch {
+                    do {
+                        let completions = try await decoding.completions(
+                            of: part.map { requests[$0] }, asking: part.map { questions[$0] }, options: options, by: policy)
+                        return (part, .success(completions))
+                    } catch {
                         return (part, .failure(error))
                     }
                 }
@@ -171,7 +214,8 @@ struct TeacherAsking {
                 if case .failure(let error) = outcome { failure = failure == nil || failure is BudgetSpent ? error : failure }
                 guard case .success(let completions) = outcome else { continue }
                 for (index, completion) in zip(part, completions.joined()) {
-                    let response = policy.response(in: completion.tokens, to: Question(asking: conversations[index]))
+                    let response = policy.response(in: completion.tokens, to: questions[index])
+                    if completion.stopReason == .length { cut.append(index) }
                     guard completion.stopReason != .length, let said = JudgedResponse.said(in: response)?.withoutOuterSpace else {
                         fault = completion.missing ?? "they are empty or cut off; change --instruction, or raise --maximum-tokens"
                         continue
@@ -182,6 +226,12 @@ struct TeacherAsking {
             }
         }
         if let failure, !(failure is BudgetSpent) { throw failure }
+        if !cut.isEmpty, !isLocal, !reasons, request.maximumTokens == nil, limit == Self.usualTokens {
+            reasons = true
+            environment.notify("note: a response was cut off, so the teacher now gets more tokens; --maximum-tokens sets them")
+            return try await answer(cut.sorted().map { asked[$0] }, by: policy)
+        }
+        cutOff += cut.count
         guard failure == nil, asked.count == Self.batch, asked.allSatisfy({ answers[$0.transcript] == .some(nil) }) else { return }
         let message = "--teacher: none of \(asked.count) responses can be used (\(fault))"
         guard answers.values.contains(where: { $0 != nil }) else { throw WorkFailed(message) }

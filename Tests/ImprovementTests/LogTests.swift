@@ -104,6 +104,33 @@ struct LogTests {
         #expect(notes.contains("1 row left out that cannot be read"))
     }
 
+    private func job(answering answer: (Int) -> String) async throws -> Job {
+        try await Scratch().job("log.jsonl", (0..<1_000).map { Self.pair($0, response: Self.quoted(answer($0))) }).job
+    }
+
+    @Test("reasoning in the content is not part of the answer")
+    func reasoning() async throws {
+        let job = try await job { "<think>Mail \($0) is about weather.</think>\n" + Self.label($0) }
+        #expect(job.header.kind == .labels)
+        #expect(Set(job.rows.map(\.response)) == ["cold", "warm"])
+    }
+
+    @Test("amounts keep their spelling, and dates do not become labels")
+    func spelling() async throws {
+        let amounts = try await job { "$\($0 + 1),200.00" }
+        #expect(amounts.header.kind == .exact)
+        #expect(amounts.rows.contains { $0.response == "$1,200.00" })
+        let dates = try await job { "2024-\(10 + $0 % 3)-\(10 + $0 % 19)" }
+        #expect(dates.header.kind == .exact)
+    }
+
+    @Test("members that the log's objects always state come back as null")
+    func nullMembers() async throws {
+        let job = try await job { #"{"weather": "\#(Self.label($0))", "day": \#($0 % 2 == 0 ? "null" : "\($0)")}"# }
+        #expect(job.header.restoringNulls(in: #"{"weather": "cold"}"#) == #"{"weather":"cold","day":null}"#)
+        #expect(job.header.restoringNulls(in: #"{"day": 3}"#) == #"{"day":3}"#)
+    }
+
     @Test("the largest job is read unless another is named, and a date or retrieved text makes no job")
     func jobs() async throws {
         let scratch = try Scratch()

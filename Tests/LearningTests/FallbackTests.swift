@@ -58,6 +58,10 @@ struct FallbackTests {
                 for line in [#"{route="other_job"} 2"#, #"{route="unsure"} 1"#, #"{agreed="false"} 0"#, "promise_holds 1"] {
                     #expect(metrics.contains(line), "\(metrics)")
                 }
+                let report = try await server.json("GET /v1/learning")
+                #expect(report[["model"]] == .string("shop-model") && report[["fallback", "requests"]] == .number("43"))
+                #expect(try await server.exchange("GET /", "").contains("fallback-view"))
+                #expect(try await server.exchange("GET /v1/memory", "").contains("\"error\""))
 
                 upstream.reply(Upstream.completion(#""content": "warm""#))
                 for _ in 0..<3_000 where !upstream.log.contains("less often than promised") {

@@ -126,6 +126,37 @@ struct TakeoverTests {
         }
     }
 
+    @Test("a teacher that thinks long on some rows gets the tokens, unless they are limited", arguments: [nil, 1_000])
+    func reasoningTeacher(maximumTokens: Int?) async throws {
+        try await Upstream.serving { upstream, model in
+            let rows = (0..<120).map { Self.mail($0) + ($0 % 3 == 0 ? " (think long)\n" : "\n") }
+            var request = ImprovementRequest(file: try upstream.file("mails.csv", "text\n" + rows.joined()), seconds: 600)
+            request.by = .encoder
+            request.embeddings = "words"
+            request.instruction = Self.system
+            request.teacher = model
+            request.maximumTokens = maximumTokens
+            _ = try await request.run(in: try upstream.store, environment: RunEnvironment(notify: upstream.environment.notify))
+            let expected = maximumTokens == nil ? "has answered 120 of 120 rows" : "40 responses of the teacher reached the token limit"
+            #expect(upstream.log.contains(expected), "\(upstream.log)")
+        }
+    }
+
+    @Test("a teacher is checked on the user's own labels", arguments: [false, true])
+    func checkedTeacher(isWrong: Bool) async throws {
+        try await Upstream.serving { upstream, model in
+            let rows = (0..<150).map { "\(Self.mail($0)),\($0 >= 50 ? "" : $0 % 2 == 0 ? "cold" : "warm")\n" }
+            var request = ImprovementRequest(file: try upstream.file("mails.csv", "text,label\n" + rows.joined()), seconds: 600)
+            request.by = .encoder
+            request.embeddings = "words"
+            request.teacher = model
+            if isWrong { upstream.reverseWeather() }
+            _ = try await request.run(in: try upstream.store, environment: RunEnvironment(notify: upstream.environment.notify))
+            let expected = isWrong ? "warning: the teacher gives your label for 0 of 32" : "note: the teacher gives your label for 32 of 32"
+            #expect(upstream.log.contains(expected) && upstream.log.contains("has answered 100 of 100"), "\(upstream.log)")
+        }
+    }
+
     @Test("a teacher answers rows within its calls, is not paid twice, and its answers test as agreement")
     func teacher() async throws {
         try await Upstream.serving { upstream, model in

@@ -92,6 +92,10 @@ final class Upstream: Sendable {
         let messages = (fields["messages"] as? [[String: Any]] ?? []).map {
             (role: $0["role"] as? String, text: $0["content"] as? String ?? "")
         }
+        let limit = (fields["max_tokens"] ?? fields["max_completion_tokens"]) as? Int ?? .max
+        if messages.last?.text.hasSuffix("(think long)") == true, limit < 1_500 {
+            return Self.completion(#""content": "<think>Well""#, finish: "length")
+        }
         if let mail = messages.last?.text, mail.hasPrefix("Mail: ") { return Self.completion(#""content": "\#(weather(in: mail))""#) }
         if messages.first?.text.hasPrefix("You improve") == true { return Self.completion(#""content": "\#(Self.written)""#) }
         let isAdmitted = parcels.withLock { parcels in

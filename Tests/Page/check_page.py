@@ -25,6 +25,7 @@ def main(browser, command, folder, nginx):
                 for scheme in ("light", "dark"):
                     served_as_it_is(chromium, url, size, scheme, folder)
                     full(chromium, url, size, scheme, folder)
+            fallback_alone(chromium, url, folder)
             print("policy kept, texts stay texts, no horizontal scrolling, contrast of 4.5:1: phone and desk, light and dark")
             keyboard(chromium, url)
             print("rolled back, edited and forgotten by keyboard alone")
@@ -89,6 +90,19 @@ def full(chromium, url, size, scheme, folder):
         expect(page.locator(f"#{name}-reading")).to_contain_text(reading)
     sound(page, f"{size}, {scheme}, fallback")
     picture(page, folder, f"full-{size}-{scheme}-fallback")
+    page.context.close()
+
+
+def fallback_alone(chromium, url, folder):
+    """The page of a server that has a fallback, and does not learn."""
+    report = {"model": PLANTED, "fallback": everything()["v1/learning"]["fallback"]}
+    page = opened(chromium, url, "desk", replies={"v1/learning": report})
+    expect(page.locator("#share-plot polyline")).to_be_attached()
+    expect(page.locator("#promise")).to_be_visible()
+    for name in ("views", "rollback", "questions-view"):
+        expect(page.locator(f"#{name}")).to_be_hidden()
+    sound(page, "fallback alone")
+    picture(page, folder, "fallback-alone")
     page.context.close()
 
 

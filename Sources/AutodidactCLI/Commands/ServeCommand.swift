@@ -168,6 +168,7 @@ struct ServeCommand: AsyncParsableCommand {
             if let notes = server.notes { console.note("prompts get \(notes)") }
             if let name = server.embeddings { console.note("embedding with '\(name)'") }
             if learns { console.note("it learns from feedback: watch it at \(server.page)") }
+            if !learns && server.sure != nil { console.note("watch what it takes over at \(server.page)") }
             for rule in server.access ?? [] { console.note("- " + rule) }
             // A closed standard output is no reason to stop serving.
             do { if console.isJSON { try console.show(server, text: "") } } catch { console.note(errorMessage(for: error)) }

@@ -7,6 +7,8 @@ import Systems
 package struct RunTeacher: Sendable {
     let resolved: ResolvedModel
     package var model: ModelName { resolved.base }
+    /// A name that keeps its meaning, which `last` does not.
+    package var exactName: String { resolved.exactName }
 
     /// The teacher of that name, which is downloaded if it is a model of the hub; nil without a name.
     package init?(_ name: String?, environment: RunEnvironment) async throws {

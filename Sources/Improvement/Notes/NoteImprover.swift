@@ -23,7 +23,7 @@ final class NoteImprover {
     /// The share of the time that notes get before training.
     private static let shareBeforeTraining = 0.3
     /// The token limit of a response that begins with reasoning, unless the user names one.
-    private static let reasoningTokens = 4_096
+    static let reasoningTokens = 4_096
 
     /// Prepares a new improvement by notes alone.
     ///

@@ -59,11 +59,14 @@ struct RoundCalls {
         let needed = max(learning.lessonsPerRound, min(min(count, all.count - new.count) / 2, Self.mostNew))
         let test = Array(new.filter(\.isSampled).suffix(size))
         let tested = Set(test.map(\.question))
-        let learned = all.filter { answers[$0.question] != nil && !tested.contains($0.question) }.suffix(learning.window)
+        let corrected = Set(corrections.map(\.question))
+        let usable = all.filter { answers[$0.question] != nil && !tested.contains($0.question) }
+        // A corrected local answer has no call, so it would count as the oldest.
+        let learned = (usable.filter { !corrected.contains($0.question) } + usable.filter { corrected.contains($0.question) })
+            .suffix(learning.window)
         // A model keeps its labels as text, and an answer that only one request has may be personal.
         let texts = learned.map(\.answer)
-        let uses = texts.recurAsLabels ? texts.tally : [:]
-        let corrected = Set(corrections.map(\.question))
+        let uses = ModelAnswers(texts).areLabels ? texts.tally : [:]
         self.test = test
         training = learned.filter { uses[$0.answer] != 1 }
         self.corrections = training.filter { corrected.contains($0.question) }

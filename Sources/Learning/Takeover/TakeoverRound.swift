@@ -40,8 +40,8 @@ struct TakeoverRound: Sendable {
 
     /// The time that a predictor gets: at least a minute, and this for each call.
     private static let secondsPerCall = 0.04
-    /// The level of the gate's first test since the last promotion; the k-th has this divided by k².
-    private static let level = 0.05
+    /// The level at which a model that follows more corrections is refused for being sure of fewer requests.
+    private static let lossLevel = 0.05
 
     /// The folder of the new model.
     var export: URL { files.file("model", "d", of: round) }
@@ -109,9 +109,9 @@ struct TakeoverRound: Sendable {
         let coverage = try await compare(candidate, with: served, on: plan.tested) { $1 != nil }
         let heeding = try await compare(candidate, with: served, on: plan.corrected) { $1 == plan.corrections[$0] }
         // Each of the two ways to win gets half of the level, if there are corrections.
-        let level = Self.level / Double((1 + refusals) * (1 + refusals) * (plan.corrected.isEmpty ? 1 : 2))
+        let level = Gate().level(ofLook: 1 + refusals) / (plan.corrected.isEmpty ? 1 : 2)
         let shares = [coverage.new, coverage.old].map { Figures.percent(Double($0) / Double(plan.tested.count)) }
-        let heedsMore = heeding.pBetter <= level && coverage.pWorse > Self.level
+        let heedsMore = heeding.pBetter <= level && coverage.pWorse > Self.lossLevel
         var verdict = Verdict(
             reason: "it is sure of \(shares[0]) of \(plan.tested.count) sampled requests, "
                 + "\(coverage.pBetter <= level ? "more" : "not clearly more") than the \(shares[1]) so far, and \(agreeing) of those agree"

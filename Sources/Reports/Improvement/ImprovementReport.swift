@@ -23,7 +23,7 @@ extension ImprovementResult {
             : "all \(testRows) test rows"
         let computed = precision.map { " at precision \($0)" + (arithmetic.map { " (\($0))" } ?? "") } ?? ""
         return "Measured\(winner == nil ? computed : "") on \(rows): \(measure). Brackets hold 95 % intervals.\(disagreement)"
-            + (isAgreement == true ? " The given answers are those of the logged model, which may be wrong itself." : "")
+            + (isAgreement == true ? " The given answers are those of another model, which may be wrong itself." : "")
             + (constraintCaveat.map { " " + $0 } ?? "") + (play?.calls.map { " Its \($0.sentence)." } ?? "") + penaltyCaveat
     }
 

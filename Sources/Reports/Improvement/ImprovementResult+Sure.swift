@@ -30,7 +30,7 @@ extension ImprovementResult {
     /// The sentences on `--sure`; nil without it.
     var sureVerdict: String? {
         guard let sure else { return nil }
-        let are = isAgreement == true ? "agree with the log" : "are right"
+        let are = isAgreement == true ? "agree with the given answers" : "are right"
         let promised = Figures.percent(sure.accuracy)
         let seen = Figures.percent(Double(sure.passed.right) / Double(max(1, sure.passed.n)))
         if sure.isCertified {

@@ -34,7 +34,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
         journal: (any UseJournal)?, isLocal: Bool, options: ServerOptions
     ) {
         (self.source, self.model, self.bearer, self.limits, self.clock, self.journal) = (source, model, bearer, limits, clock, journal)
-        page = WatchPage(bearer: bearer, isLocal: isLocal, origins: options.origins, notes: options.notes, cascade: options.cascade)
+        page = WatchPage(
+            bearer: bearer, isLocal: isLocal, model: model.name, origins: options.origins, notes: options.notes, cascade: options.cascade)
         self.options = options
     }
 
@@ -42,14 +43,15 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
     func respond(to request: Request) async throws -> Response {
         let head = request.head
         var response: Response
-        if let journal, let own = try await page.answer(to: request, about: journal, limits: limits) {
+        if let own = try await page.answer(to: request, about: journal, limits: limits) {
             response = own
         } else {
             response = if let preflight = options.origins.preflight(head) { preflight } else { try await answer(to: request) }
             options.origins.share(&response, with: head)
         }
         func learned() -> String? { head.barePath == Self.feedback ? Self.feedback : PageRoute.counted(head) }
-        counts.add(path: APIRoute.counted(head) ?? (journal == nil ? nil : learned()), status: response.status.code)
+        counts.add(
+            path: APIRoute.counted(head) ?? (journal == nil && options.cascade == nil ? nil : learned()), status: response.status.code)
         return response
     }
 

@@ -86,6 +86,14 @@ enum PageRoute {
     /// Whether it is a static file, which needs no token.
     var isPublic: Bool { if case .file = self { true } else { false } }
 
+    /// Whether only a server that learns has it.
+    var needsJournal: Bool {
+        switch self {
+        case .file, .report, .events: false
+        default: true
+        }
+    }
+
     var methods: [HTTPRequest.Method] {
         switch self {
         case .file, .report, .events, .notes, .exportFile, .questions, .disputes, .changes, .rewrites: [.get, .head]

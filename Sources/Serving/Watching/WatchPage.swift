@@ -5,7 +5,7 @@ import Synchronization
 import Texts
 import WebServer
 
-/// The web page that shows how a served model learns, and the routes that supply its data.
+/// The web page that shows how a served model learns or what it takes over from a fallback, and the routes that supply its data.
 ///
 /// The page's files are public. Reading or changing its data needs the owner's token, or else the clients' token if there is one.
 final class WatchPage: Sendable {
@@ -33,6 +33,8 @@ final class WatchPage: Sendable {
     ].mapValues { String(decoding: $0, as: UTF8.self) }
 
     private let bearer: Bearer
+    /// The served model's name, for a server without a journal.
+    private let model: String
     /// Rejects cross-site requests.
     let site: SiteGuard
     /// The served notes; nil if the server learns weights.
@@ -49,28 +51,35 @@ final class WatchPage: Sendable {
     ///   - isLocal: Whether the server listens on loopback.
     ///   - pause: Waits until the next poll of the report; one second, except in tests.
     init(
-        bearer: Bearer, isLocal: Bool, origins: AllowedOrigins = AllowedOrigins(), notes: ServedNotes? = nil, cascade: Cascade? = nil,
-        pause: @escaping @Sendable () async throws -> Void = { try await Task.sleep(for: .seconds(1)) }
+        bearer: Bearer, isLocal: Bool, model: String = "", origins: AllowedOrigins = AllowedOrigins(), notes: ServedNotes? = nil,
+        cascade: Cascade? = nil, pause: @escaping @Sendable () async throws -> Void = { try await Task.sleep(for: .seconds(1)) }
     ) {
         (self.bearer, self.notes, self.pause, site) = (bearer, notes, pause, SiteGuard(isLocal: isLocal, origins: origins))
+        self.model = model
         self.cascade = cascade
     }
 
     /// Responds to a request; nil if its path does not belong to the page.
-    func answer(to request: Request, about journal: any UseJournal, limits: ServerLimits) async throws -> Response? {
+    ///
+    /// - Parameter journal: Nil if the server does not learn, and then has a page only in front of a fallback.
+    func answer(to request: Request, about journal: (any UseJournal)?, limits: ServerLimits) async throws -> Response? {
         let head = request.head
-        guard let route = PageRoute(head.barePath) else { return nil }
+        guard let route = PageRoute(head.barePath), journal != nil || cascade != nil && !route.needsJournal else { return nil }
         do {
             if !bearer.guardsOwner { try site.checkHost(of: head) }
             if !route.isPublic { try bearer.checkOwner(head) }
             guard route.methods.contains(head.method) else { throw Refused(.wrongMethod(of: head, allowed: route.methods)) }
             if ![.get, .head].contains(head.method) { try site.checkOrigin(of: head) }
-            let memory = MemoryRoutes(journal: journal, request: request, limits: limits)
             switch route {
             case .file(let text, let type): return answer(head, .ok, text, [.contentType: type])
             case .report: return answer(head, .ok, try Self.json(of: await report(about: journal)))
-            case .notes: return try notesFile(head)
             case .events: return stream(head, (.eventStream, events(about: journal)))
+            default: break
+            }
+            guard let journal else { return nil }
+            let memory = MemoryRoutes(journal: journal, request: request, limits: limits)
+            switch route {
+            case .notes: return try notesFile(head)
             case .exportFile: return stream(head, try memory.export())
             case .rollback:
                 try await request.refuseFields(within: limits)
@@ -94,28 +103,32 @@ final class WatchPage: Sendable {
     func close() { isClosed.withLock { $0 = true } }
 
     /// The journal's report with the member `notes` if notes are served, `rewrites` if requests are rewritten, and `fallback`.
+    ///
+    /// Without a journal it has only `model` and `fallback`.
     private struct Report: Equatable, Encodable {
-        let use: UseReport
+        let use: UseReport?
+        let model: String
         let notes: [ServedNotes.Listing]?
         /// The number of active rewrites.
         let rewrites: Int?
         let fallback: CascadeReport?
 
-        private enum CodingKeys: CodingKey { case notes, rewrites, fallback }
+        private enum CodingKeys: CodingKey { case model, notes, rewrites, fallback }
 
         func encode(to encoder: any Encoder) throws {
-            try use.encode(to: encoder)
+            try use?.encode(to: encoder)
             var container = encoder.container(keyedBy: CodingKeys.self)
+            if use == nil { try container.encode(model, forKey: .model) }
             try container.encodeIfPresent(notes, forKey: .notes)
             try container.encodeIfPresent(rewrites, forKey: .rewrites)
             try container.encodeIfPresent(fallback, forKey: .fallback)
         }
     }
 
-    private func report(about journal: any UseJournal) async -> Report {
+    private func report(about journal: (any UseJournal)?) async -> Report {
         Report(
-            use: await journal.report(), notes: notes?.listings, rewrites: (journal as? any RewritingJournal)?.activeRewrites,
-            fallback: cascade?.report)
+            use: await journal?.report(), model: model, notes: notes?.listings,
+            rewrites: (journal as? any RewritingJournal)?.activeRewrites, fallback: cascade?.report)
     }
 
     /// The whole text of the notebook for everybody, or for the application that the query names.
@@ -130,7 +143,7 @@ final class WatchPage: Sendable {
     }
 
     /// A stream of the current report, and of each changed one.
-    private func events(about journal: any UseJournal) -> ResponseBody {
+    private func events(about journal: (any UseJournal)?) -> ResponseBody {
         ResponseBody { [self] write in
             var (last, quiet): (Report?, Int) = (nil, 0)
             while !isClosed.withLock({ $0 }) {

@@ -113,6 +113,8 @@ package struct Job: Sendable, Hashable {
         var lacksTexts: Bool?
         /// True if the test's answers are a model's, from a log, so that a right response only agrees with that model.
         package var isLog: Bool?
+        /// The members that a model's answers state even if they are null.
+        var nullMembers: [String]?
         /// The form of the answers for a model with a task head; nil if no such model can give them.
         package var codec: AnswerCodec?
         /// The form to which a language model's responses are held; nil if they are free.

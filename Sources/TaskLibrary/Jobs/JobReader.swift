@@ -100,10 +100,14 @@ package struct JobReader {
         let taught = options.taught?.fill(&sources) ?? [:]
         let all = sources.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
-        let doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
-        if kind == nil, options.verifier == nil, job.header.kind == .shortAnswers, main.log != nil || options.taught != nil {
+        var doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
+        if options.verifier == nil, main.log != nil || options.taught != nil {
             let columns = job.header.columns
-            if all.compactMap({ columns.readableAnswer(in: $0)?.value.anything }).recurAsLabels { job.header.kind = .labels }
+            let recognised = job.header.kind
+            let answers = ModelAnswers(all.compactMap { columns.readableAnswer(in: $0)?.value.anything })
+            job.header.kind = kind ?? answers.kind(recognisedAs: recognised, isLog: main.log != nil)
+            if job.header.kind != recognised { doubt = nil }
+            if recognised == .objects { job.header.nullMembers = answers.nullMembers }
         }
         if job.header.kind == .queries && !hasDatabase && !all.contains(where: { $0["setup"] ?? $0["schema"] != nil }) {
             throw JobError(

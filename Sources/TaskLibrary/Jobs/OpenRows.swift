@@ -77,7 +77,7 @@ package struct TeacherAnswers: Sendable {
     package var instruction: String?
 
     /// Whether they look like labels.
-    package var areLabels: Bool { Array(answers.values).recurAsLabels }
+    package var areLabels: Bool { ModelAnswers(Array(answers.values)).areLabels }
 
     /// The columns under which the rows are read with these answers.
     package var fields: RowFields {
@@ -113,15 +113,5 @@ extension JobColumns {
     /// A row's conversation with its choices or tests; nil if it cannot be read, which `JobReader` then reports.
     fileprivate func wholeQuestion(in row: JobFields) -> AskedConversation? {
         (try? conversation(in: row.members, kind: Self.hasTests(row) ? .programs : .choices)) ?? nil
-    }
-}
-
-extension [String] {
-    /// Whether a model's answers are labels: short texts of which nine in ten recur, though its few calls have not shown each twice.
-    package var recurAsLabels: Bool {
-        let counts = map(LabelVerifier.key).tally
-        // A single apology does not count.
-        let areShort = counts.allSatisfy { $0.value == 1 || $0.key.count <= 120 && $0.key.first != "{" && $0.key.first != "[" }
-        return counts.count > 1 && counts.count <= AnswerSurvey.mostLabels && areShort && 10 * counts.values.count { $0 == 1 } <= count
     }
 }

@@ -13,7 +13,7 @@ struct LoggedCall {
     }
 
     var conversation: AskedConversation
-    /// The answer, with its tool calls in the tagged form.
+    /// The answer without reasoning, with its tool calls in the tagged form.
     let reply: String
 
     init(_ record: LogRecord) throws(Flaw) {
@@ -24,7 +24,9 @@ struct LoggedCall {
         let said: String?
         do { said = try RowConversation.reply(in: messages, field: "response") } catch { throw .unreadable }
         guard let said, !said.hasPrefix(Self.redaction) else { throw .redacted }
-        reply = said
+        // Open models write their reasoning into the content.
+        guard let words = JudgedResponse.said(in: said) else { throw .cut }
+        reply = words
     }
 
     /// The text with which LiteLLM replaces the content of messages.

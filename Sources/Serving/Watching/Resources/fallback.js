@@ -8,7 +8,7 @@ const plots = {
     saved: new AccuracyPlot(page["saved-plot"], page["saved-reading"], { scale: counts }),
 };
 
-export function showFallback({ fallback, decisions }) {
+export function showFallback({ fallback, decisions = [] }) {
     page["fallback-link"].hidden = !fallback;
     if (!fallback) return;
     const promised = `${Number((100 * fallback.sure).toFixed(1))}\u00a0%`;

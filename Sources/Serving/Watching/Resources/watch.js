@@ -15,6 +15,9 @@ function show(report) {
     document.title = `${report.model} · Autodidact`;
     page.page.classList.remove("unknown");
     set(page.model, report.model);
+    if (!("answers" in report)) return showFallbackAlone(report);
+    page.views.hidden = false;
+    page.weights.parentElement.hidden = false;
     set(page.weights, report.weights);
     page.weights.title = report.weights;
     set(page.activity, report.activity);
@@ -31,6 +34,14 @@ function show(report) {
     showChanges(report);
     showRewrites(report);
     expireScans(false);
+}
+
+/** A server that does not learn has no other view. */
+function showFallbackAlone(report) {
+    page.views.hidden = true;
+    page.weights.parentElement.hidden = true;
+    showFallback(report);
+    if (location.hash !== "#/fallback") location.replace("#/fallback");
 }
 
 /** Shows the view that the address names, or else the first. */
