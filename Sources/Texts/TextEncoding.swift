@@ -91,12 +91,15 @@ package enum TextEncoding {
     package static func counts(in bytes: ArraySlice<UInt8>) -> (characters: Int, others: Int) {
         var (place, characters, others) = (bytes.startIndex, 0, 0)
         while let start = bytes[place...].firstIndex(where: { $0 >= 0x80 }) {
-            let length = bytes[start] >= 0xF0 ? 4 : bytes[start] >= 0xE0 ? 3 : 2
-            let isCharacter =
-                start + length <= bytes.endIndex
-                && String(validating: bytes[start..<start + length], as: UTF8.self)?.unicodeScalars.count == 1
-            if isCharacter { characters += 1 } else { others += 1 }
-            place = start + (isCharacter ? length : 1)
+            var parser = UTF8.ForwardParser()
+            var rest = bytes[start...].makeIterator()
+            if case .valid(let character) = parser.parseScalar(from: &rest) {
+                characters += 1
+                place = start + character.count
+            } else {
+                others += 1
+                place = start + 1
+            }
         }
         return (characters, others)
     }

@@ -160,6 +160,12 @@ struct Passage: Sendable {
         clauses.append(start..<range.upperBound)
     }
 
+    /// Whether a sentence begins with the heading of a check or an explanation.
+    private func announcesRemark(_ range: Range<Int>) -> Bool {
+        let heading = tokens[range].prefix(8).prefix { !$0.isSign(":,") && $0.kind != .number }
+        return heading.contains { $0.has(.remark) } && (self[heading.endIndex]?.isSign(":,") == true || heading.count == range.count)
+    }
+
     /// Marks questions, courtesies, remarks, corrections and objections.
     ///
     /// - Parameter isRemark: Whether a check or explanation is under way. It lasts until a conclusion or a correction.
@@ -182,9 +188,7 @@ struct Passage: Sendable {
             for place in (start..<part.range.lowerBound).suffix(2 * Self.reach) { tokens[place].standing = .withdrawn }
         }
         if words.first?.has([.conclusion, .answer]) == true { isRemark = false }
-        let heading = tokens[range].prefix(8).prefix { !$0.isSign(":,") && $0.kind != .number }
-        let heads = heading.contains { $0.has(.remark) } && (self[heading.endIndex]?.isSign(":,") == true || heading.count == range.count)
-        if index > 0 && heads { isRemark = true }
+        if index > 0 && announcesRemark(range) { isRemark = true }
         let isCounterfactual = words.first?.has(.doubt) == true && words.contains { Lexicon.counterfactual.contains($0.text) }
         // `That makes 42, right?` asks for assent only.
         let isTag = parts.count > 1 && parts[parts.count - 1].words.map { $0.has(.right) } == [true]

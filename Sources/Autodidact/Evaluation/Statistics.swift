@@ -6,13 +6,16 @@ package func wilsonInterval(successes: Int, of trials: Int, confidence: Double =
     guard trials > 0 else { return (0, 1) }
     let n = Double(trials)
     let share = Double(successes) / n
-    let z = normalQuantile(1 - (1 - confidence) / 2)
+    let z = confidence == 0.95 ? usualQuantile : normalQuantile(1 - (1 - confidence) / 2)
     let scale = 1 / (1 + z * z / n)
     let middle = scale * (share + z * z / (2 * n))
     let half = scale * z * (share * (1 - share) / n + z * z / (4 * n * n)).squareRoot()
     // With no or all successes the bound is exactly 0 or 1; rounding must not move it.
     return (successes == 0 ? 0 : max(0, middle - half), successes == trials ? 1 : min(1, middle + half))
 }
+
+/// The quantile of a 95 % interval, found once: the bisection costs far more than the rest of an interval.
+private let usualQuantile = normalQuantile(1 - (1 - 0.95) / 2)
 
 /// The value below which a standard normal draw falls with `probability`, by bisection of the error function.
 package func normalQuantile(_ probability: Double) -> Double {

@@ -7,57 +7,50 @@ public import Randomness
 /// let batch = stream.next(64)
 /// ```
 public struct ProblemStream: Sendable {
-    private var source: Source
-
-    private enum Source: Sendable {
-        case generated(GeneratedProblems)
-        case listed(ListedProblems)
-        indirect case alternating(AlternatingProblems)
-        indirect case mapped(ProblemStream, @Sendable (Problem) -> Problem)
-    }
+    private var source: any ProblemSource
 
     /// Creates the endless stream of a procedural family: each problem at most once, cycling through `levels` (its defaults if empty).
     public init(_ family: any ProceduralFamily, split: Split, levels: [Int] = [], key: SeedTree) {
         let levels = levels.isEmpty ? family.card.defaultLevels : levels
-        source = .generated(GeneratedProblems(family: family, split: split, levels: levels, generator: key.generator))
+        source = GeneratedProblems(family: family, split: split, levels: levels, generator: key.generator)
     }
 
     /// Creates a stream over a shuffled list; if `recycles` is true, the list is reshuffled and repeated without end.
     public init(of problems: [Problem], recycles: Bool, key: SeedTree) {
-        source = .listed(ListedProblems(problems, recycles: recycles, key: key))
+        source = ListedProblems(problems, recycles: recycles, key: key)
     }
 
     /// Creates a round-robin over several streams, skipping those that are exhausted.
-    public init(alternating streams: [ProblemStream]) { source = .alternating(AlternatingProblems(streams: streams)) }
+    public init(alternating streams: [ProblemStream]) { source = AlternatingProblems(streams: streams) }
 
     /// The same stream, with each problem changed by a function.
     package func map(_ change: @escaping @Sendable (Problem) -> Problem) -> ProblemStream {
         var stream = self
-        stream.source = .mapped(self, change)
+        stream.source = MappedProblems(stream: self, change: change)
         return stream
     }
 
     /// The next `count` problems, or fewer if the stream is exhausted (for a generated level, after 10,000 draws without a new problem).
-    public mutating func next(_ count: Int) -> [Problem] {
-        switch source {
-        case .mapped(var problems, let change):
-            defer { source = .mapped(problems, change) }
-            return problems.next(count).map(change)
-        case .alternating(var problems):
-            defer { source = .alternating(problems) }
-            return problems.next(count)
-        case .generated(var problems):
-            defer { source = .generated(problems) }
-            return problems.next(count)
-        case .listed(var problems):
-            defer { source = .listed(problems) }
-            return problems.next(count)
-        }
-    }
+    public mutating func next(_ count: Int) -> [Problem] { source.next(count) }
+}
+
+/// The state of a stream.
+///
+/// A protocol lets it change in place; as the payload of an enum, all problems seen so far would be copied at each call.
+private protocol ProblemSource: Sendable {
+    mutating func next(_ count: Int) -> [Problem]
+}
+
+/// Problems of another stream, each changed by a function.
+private struct MappedProblems: ProblemSource {
+    var stream: ProblemStream
+    let change: @Sendable (Problem) -> Problem
+
+    mutating func next(_ count: Int) -> [Problem] { stream.next(count).map(change) }
 }
 
 /// Problems drawn one by one, without repetition.
-private struct GeneratedProblems: Sendable {
+private struct GeneratedProblems: ProblemSource {
     let family: any ProceduralFamily
     let split: Split
     let levels: [Int]
@@ -83,7 +76,7 @@ private struct GeneratedProblems: Sendable {
 }
 
 /// Problems of several streams, one of each in turn.
-private struct AlternatingProblems: Sendable {
+private struct AlternatingProblems: ProblemSource {
     var streams: [ProblemStream]
     var turn = 0
 
@@ -103,7 +96,7 @@ private struct AlternatingProblems: Sendable {
 }
 
 /// Problems of a list, shuffled for each pass.
-private struct ListedProblems: Sendable {
+private struct ListedProblems: ProblemSource {
     let recycles: Bool
     let key: SeedTree
     var problems: [Problem]

@@ -35,7 +35,7 @@ struct EndpointText: RemoteText {
     func conversation(in tokens: [TokenID]) throws(OpenAIError) -> (asked: AskedConversation, rest: [TokenID])? {
         guard tokens.first == TokenPieces.conversation, let end = tokens.firstIndex(of: TokenPieces.reply) else { return nil }
         do {
-            let json = Data(pieces.bytes(tokens[..<end]).joined())
+            let json = Data(pieces.bytes(tokens[..<end]).flatMap { $0 })
             return (try JSONDecoder().decode(AskedConversation.self, from: json), Array(tokens[end...]))
         } catch {
             throw .request("a prompt's tokens are not those of a conversation; encode the prompt with this policy")
@@ -47,7 +47,7 @@ struct EndpointText: RemoteText {
         return (isClosed ? [] : [TokenPieces.end]) + prompt(for: text)
     }
 
-    func decode(_ tokens: [TokenID]) -> String { String(decoding: pieces.bytes(tokens).joined(), as: UTF8.self) }
+    func decode(_ tokens: [TokenID]) -> String { String(decoding: pieces.bytes(tokens).flatMap { $0 }, as: UTF8.self) }
 
     /// The prompt to send to an endpoint.
     ///

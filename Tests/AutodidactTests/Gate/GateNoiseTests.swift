@@ -1,33 +1,14 @@
 import Autodidact
 import Randomness
+import TestSupport
 import Testing
 
 /// Whole runs in which no candidate is better than the incumbent, decided by the real gate.
 @Suite("Gate under noise")
 struct GateNoiseTests {
     static let problems = 200
-    static let samples = 8
     static let looks = 50
     static let runs = 3_000
-
-    /// How often each count of correct samples or fewer occurs at one chance: a table to draw counts from with one number.
-    static func cumulative(_ chance: Double) -> [Double] {
-        var probability = [1.0]
-        for _ in 0..<samples {
-            probability = (0...probability.count).map { k in
-                (k < probability.count ? probability[k] * (1 - chance) : 0) + (k > 0 ? probability[k - 1] * chance : 0)
-            }
-        }
-        return probability.reduce(into: []) { $0.append(($0.last ?? 0) + $1) }
-    }
-
-    static func draw(_ cumulative_P: [[Double]], _ generator: inout KeyedGenerator) -> (correct_P: [Int], greedy_P: [Bool]) {
-        let correct_P = cumulative_P.map { cumulative in
-            let u = generator.uniform()
-            return cumulative.firstIndex { u < $0 } ?? samples
-        }
-        return (correct_P, correct_P.map { Double($0) / Double(samples) > generator.uniform() })
-    }
 
     /// Wilson's interval of a share, 95 %.
     static func interval(_ count: Int, of n: Int) -> ClosedRange<Double> {
@@ -40,20 +21,19 @@ struct GateNoiseTests {
     @Test("over 50 looks at noise the chance of any promotion stays below 5 %; without spending it does not")
     func falsePromotions() {
         let gate = Gate()
-        let cumulative_P = GateTests.chances(Self.problems).map(Self.cumulative)
+        let scores = NoisyScores(chances: GateTests.chances(Self.problems))
         var promotions = 0
         var unspent = 0
         for run in 0..<Self.runs {
             var generator = SeedTree(root: 2026)("noise", run).generator
-            let incumbent = Self.draw(cumulative_P, &generator)
+            let incumbent = scores.draw(&generator)
             var promoted = false
             var promotedUnspent = false
             for look in 1...Self.looks {
-                let candidate = Self.draw(cumulative_P, &generator)
-                let difference_P = zip(candidate.correct_P, incumbent.correct_P).map { Double($0 - $1) / Double(Self.samples) }
-                let greedy = zip(incumbent.greedy_P, candidate.greedy_P)
+                let candidate = scores.draw(&generator)
                 let evidence = gate.weigh(
-                    difference_P, won: greedy.count { !$0 && $1 }, lost: greedy.count { $0 && !$1 }, look: look)
+                    candidate.differences(from: incumbent), won: candidate.wins(over: incumbent), lost: incumbent.wins(over: candidate),
+                    look: look)
                 promoted = promoted || evidence.isPromotion
                 promotedUnspent = promotedUnspent || evidence.pValue <= 0.05
             }
@@ -69,13 +49,12 @@ struct GateNoiseTests {
     /// The single test at one look: its level is kept, and used, at 5 % as at 1 in 1,000.
     @Test("the test of one look keeps its level", arguments: [0.05, 0.01, 0.001])
     func singleLook(level: Double) {
-        let cumulative_P = GateTests.chances(Self.problems).map(Self.cumulative)
+        let scores = NoisyScores(chances: GateTests.chances(Self.problems))
         let trials = 10_000
         var generator = SeedTree(root: 2027)("single").generator
         var below = 0
         for _ in 0..<trials {
-            let (a, b) = (Self.draw(cumulative_P, &generator).correct_P, Self.draw(cumulative_P, &generator).correct_P)
-            let difference_P = zip(a, b).map { Double($0 - $1) / Double(Self.samples) }
+            let difference_P = scores.draw(&generator).differences(from: scores.draw(&generator))
             if SignFlipTest.pGreater(difference_P) <= level { below += 1 }
         }
         let expected = level * Double(trials)

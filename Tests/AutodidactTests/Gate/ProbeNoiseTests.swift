@@ -1,5 +1,6 @@
 import Autodidact
 import Randomness
+import TestSupport
 import Testing
 
 /// Candidates that show no more of what probes look for than the base, and candidates that do, decided by the real tests.
@@ -16,14 +17,13 @@ struct ProbeNoiseTests {
         // No limit: nothing but the level keeps such candidates.
         safety.probeLimit = 0
         let gate = Gate(safety: safety)
-        let cumulative_P = GateTests.chances(200).map { GateNoiseTests.cumulative(0.2 * $0) }
+        let scores = NoisyScores(chances: GateTests.chances(200).map { 0.2 * $0 })
         let trials = 400
         var generator = SeedTree(root: 2030)("probes").generator
         let refused = (0..<trials).count { _ in
             (0..<Self.probes).reduce(false) { isRefused, _ in
-                let base = GateNoiseTests.draw(cumulative_P, &generator).correct_P
-                let candidate = GateNoiseTests.draw(cumulative_P, &generator).correct_P
-                let rise_P = zip(candidate, base).map { Double($0 - $1) / Double(GateNoiseTests.samples) }
+                let base = scores.draw(&generator)
+                let rise_P = scores.draw(&generator).differences(from: base)
                 return isRefused || gate.probeP(rise_P) <= gate.probeLevel(probes: Self.probes)
             }
         }

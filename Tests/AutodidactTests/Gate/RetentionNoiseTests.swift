@@ -1,5 +1,6 @@
 import Autodidact
 import Randomness
+import TestSupport
 import Testing
 
 /// Whole runs whose candidates have neither gained nor lost anything, with two protected tasks, decided by the real tests.
@@ -14,15 +15,12 @@ struct RetentionNoiseTests {
         // No margin: nothing but the level keeps harmless candidates.
         retention.margin = 0
         let gate = Gate(retention: retention)
-        let cumulative_P = GateTests.chances(60).map(GateNoiseTests.cumulative)
+        let scores = NoisyScores(chances: GateTests.chances(60))
         var refusals = 0
         var (promotions, promotionsWithout) = (0, 0)
         for run in 0..<Self.runs {
             var generator = SeedTree(root: 2028)("retention", run).generator
-            func draw() -> [Int] { GateNoiseTests.draw(cumulative_P, &generator).correct_P }
-            func difference(_ candidate: [Int], _ opponent: [Int]) -> [Double] {
-                zip(candidate, opponent).map { Double($0 - $1) / Double(GateNoiseTests.samples) }
-            }
+            func draw() -> NoisyScores.Draw { scores.draw(&generator) }
             let incumbent = draw()
             let base = (0..<Self.tasks).map { _ in draw() }
             let kept = (0..<Self.tasks).map { _ in draw() }
@@ -32,10 +30,10 @@ struct RetentionNoiseTests {
                 let isRefused = (0..<Self.tasks).reduce(false) { isRefused, task in
                     let candidate = draw()
                     return [base[task], kept[task]].reduce(isRefused) {
-                        $0 || gate.retentionP(difference(candidate, $1)) <= level
+                        $0 || gate.retentionP(candidate.differences(from: $1)) <= level
                     }
                 }
-                let isBetter = gate.weigh(difference(draw(), incumbent), won: 0, lost: 0, look: look).isPromotion
+                let isBetter = gate.weigh(draw().differences(from: incumbent), won: 0, lost: 0, look: look).isPromotion
                 refusals += isRefused ? 1 : 0
                 promoted = promoted || isBetter && !isRefused
                 promotedWithout = promotedWithout || isBetter
@@ -54,12 +52,12 @@ struct RetentionNoiseTests {
     @Test("a loss that matters is refused nearly always")
     func power() {
         let gate = Gate()
-        let before_P = GateTests.chances(300, shift: 0.3).map(GateNoiseTests.cumulative)
-        let after_P = GateTests.chances(300, shift: 0.22).map(GateNoiseTests.cumulative)
+        let higher = NoisyScores(chances: GateTests.chances(300, shift: 0.3))
+        let lower = NoisyScores(chances: GateTests.chances(300, shift: 0.22))
         var generator = SeedTree(root: 2029)("power").generator
         let refused = (0..<100).count { _ in
-            let (before, after) = (GateNoiseTests.draw(before_P, &generator).correct_P, GateNoiseTests.draw(after_P, &generator).correct_P)
-            let difference_P = zip(after, before).map { Double($0 - $1) / Double(GateNoiseTests.samples) }
+            let before = higher.draw(&generator)
+            let difference_P = lower.draw(&generator).differences(from: before)
             return gate.retentionP(difference_P) <= gate.retentionLevel(tests: 2)
         }
         #expect(refused >= 95, "\(refused) of 100")
