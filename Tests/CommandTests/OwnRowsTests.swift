@@ -75,7 +75,13 @@ extension CommandLineTests {
     struct OwnRowsTests {
         private static let seedling = Program.root.appendingPathComponent("Models/seedling").resolvingSymlinksInPath()
 
-        @Test("its printed commands run, word for word", arguments: SystemCatalogue.all.filter { $0.ownUse.absence == nil }.map(\.slug))
+        /// The systems that have commands, except those that `AUTODIDACT_WAITING_SYSTEMS` names; Scripts/test lets them take turns.
+        static let chosen: [String] = {
+            let waiting = ProcessInfo.processInfo.environment["AUTODIDACT_WAITING_SYSTEMS"]?.split(separator: " ") ?? []
+            return SystemCatalogue.all.filter { $0.ownUse.absence == nil && !waiting.contains($0.slug[...]) }.map(\.slug)
+        }()
+
+        @Test("its printed commands run, word for word", arguments: chosen)
         func commands(slug: String) async throws {
             let use = try #require(SystemCatalogue.system(named: slug)).ownUse
             try await Workplace.with { place in
