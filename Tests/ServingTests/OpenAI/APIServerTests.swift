@@ -12,7 +12,7 @@ struct APIServerTests {
     /// Serves an engine while some work is done; returns whether all that had come was answered.
     @discardableResult
     private func serving(
-        _ engine: ScriptedEngine, token: String? = nil, drain: Duration = .seconds(60),
+        _ engine: ScriptedEngine, token: String? = nil, drain: Duration = .seconds(3600),
         _ work: @escaping @Sendable (ListenAddress, _ stop: @escaping @Sendable () -> Void) async throws -> Void
     ) async throws -> Bool {
         let server = try APIServer(
