@@ -142,7 +142,7 @@ package struct PredictorSearch {
         for encoder in encoders where !isSolved && elapsed() < (encoder == encoders[0] ? 1 : Self.frozenShare) * seconds {
             let checkpoint: EncoderCheckpoint
             do {
-                checkpoint = try EncoderCheckpoint(folder: encoder.folder)
+                checkpoint = try supportedCheckpoint(of: encoder)
             } catch  where encoder != encoders[0] {
                 notes.append("\(encoder.name) is left out: \(error)")
                 continue
@@ -159,6 +159,13 @@ package struct PredictorSearch {
         let runs = try fineTune(starts)
         if try !selfTrain() { try lengthenBest(of: runs) }
         return notes
+    }
+
+    /// Reads an encoder, and throws if it cannot learn this kind of job.
+    private func supportedCheckpoint(of encoder: EncoderSource) throws -> EncoderCheckpoint {
+        let checkpoint = try EncoderCheckpoint(folder: encoder.folder)
+        for input in space.inputs(forPairs: examples[0].texts.count > 1) { try checkpoint.requireSupport(for: input) }
+        return checkpoint
     }
 
     /// Whether no model could be shown to be better than the best.

@@ -18,7 +18,19 @@ from typing import Any
 import torch
 from sentence_transformers import SentenceTransformer
 from tokenizers import Tokenizer, decoders, models, normalizers, pre_tokenizers, processors
-from transformers import BertConfig, BertModel, DistilBertConfig, DistilBertModel, PreTrainedModel, RobertaConfig, RobertaModel
+from transformers import (
+    BertConfig,
+    BertModel,
+    DistilBertConfig,
+    DistilBertModel,
+    ModernBertConfig,
+    ModernBertModel,
+    MPNetConfig,
+    MPNetModel,
+    PreTrainedModel,
+    RobertaConfig,
+    RobertaModel,
+)
 
 FIXTURES = Path(__file__).parent.parent / "ParityTests/Fixtures/encoders"
 
@@ -104,6 +116,17 @@ def byte_pairs() -> Tokenizer:
     return tokenizer
 
 
+def modern_byte_pairs() -> Tokenizer:
+    """As ModernBERT's: it composes characters, and has added tokens for runs of spaces and after its vocabulary."""
+    tokenizer = byte_pairs()
+    tokenizer.normalizer = normalizers.NFC()
+    tokenizer.add_tokens(["  "])
+    tokenizer.add_special_tokens(["[CLS]", "[SEP]"])
+    marks = [(mark, tokenizer.token_to_id(mark)) for mark in ("[CLS]", "[SEP]")]
+    tokenizer.post_processor = processors.TemplateProcessing("[CLS] $A [SEP]", "[CLS] $A [SEP] $B [SEP]", special_tokens=marks)
+    return tokenizer
+
+
 def write(file: Path, value: object) -> None:
     file.parent.mkdir(parents=True, exist_ok=True)
     file.write_text(json.dumps(value) + "\n")
@@ -116,6 +139,12 @@ def network(vocabulary: int, name: str) -> PreTrainedModel:
     sizes = {"hidden_size": 12, "intermediate_size": 20, "num_hidden_layers": 2, "num_attention_heads": 3, "max_position_embeddings": 48}
     if name == "roberta":
         return RobertaModel(RobertaConfig(vocab_size=vocabulary, type_vocab_size=1, **sizes))
+    if name == "mpnet":
+        return MPNetModel(MPNetConfig(vocab_size=vocabulary, **sizes | {"max_position_embeddings": 162}))
+    if name == "modernbert":
+        special = {"bos_token_id": 0, "pad_token_id": 1, "eos_token_id": 2, "cls_token_id": 0, "sep_token_id": 2}
+        sizes |= {"num_hidden_layers": 4, "local_attention": 8}
+        return ModernBertModel(ModernBertConfig(vocab_size=vocabulary, **special, **sizes))
     return BertModel(BertConfig(vocab_size=vocabulary, **sizes))
 
 
@@ -139,7 +168,8 @@ def make_encoder(folder: Path, tokenizer: Tokenizer, pooling: str) -> None:
     )
     flags = {"pooling_mode_cls_token": pooling == "cls", "pooling_mode_mean_tokens": pooling == "mean"}
     write(folder / "1_Pooling/config.json", {"word_embedding_dimension": 12, **flags})
-    write(folder / "sentence_bert_config.json", {"max_seq_length": 40, "do_lower_case": False})
+    length = 160 if folder.name == "mpnet" else 40  # MPNet's bias changes up to a distance of 128
+    write(folder / "sentence_bert_config.json", {"max_seq_length": length, "do_lower_case": False})
 
 
 def record(folder: Path, texts: list[str], token_texts: list[str]) -> None:
@@ -163,7 +193,7 @@ def code_points() -> list[str]:
 
 def make(root: Path, token_texts: list[str]) -> None:
     encoders = [("wordpiece", word_piece(), "mean"), ("unigram", unigram(), "cls"), ("distilbert", word_piece(), "mean")]
-    encoders.append(("roberta", byte_pairs(), "mean"))
+    encoders += [("roberta", byte_pairs(), "mean"), ("mpnet", byte_pairs(), "mean"), ("modernbert", modern_byte_pairs(), "mean")]
     for name, tokenizer, pooling in encoders:
         make_encoder(root / name, tokenizer, pooling)
         record(root / name, TEXTS, token_texts)

@@ -15,6 +15,14 @@ struct EncoderFeaturesTests {
         #expect(tokens.isTruncated == (words == 13))
     }
 
+    @Test("ModernBERT is refused for the heads on words, which transformers would compute differently")
+    func modernWords() throws {
+        let folder = PredictorSearchTests.encoder.deletingLastPathComponent().appending(path: "modernbert")
+        let checkpoint = try EncoderCheckpoint(folder: folder)
+        try checkpoint.requireSupport(for: .similarity)
+        for input in [TaskHead.Input.words, .passage] { #expect(throws: EncoderError.self) { try checkpoint.requireSupport(for: input) } }
+    }
+
     @Test("byte-level tokens of words are those of the whole text, and words may share one")
     func bytePairs() throws {
         let checkpoint = try EncoderCheckpoint(folder: PredictorSearchTests.encoder.deletingLastPathComponent().appending(path: "roberta"))

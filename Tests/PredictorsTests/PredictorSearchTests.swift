@@ -40,11 +40,15 @@ struct PredictorSearchTests {
 
     @Test(
         "fine-tuning lowers the loss, with equal bits on any number of cores and after saving",
-        arguments: [(Target.Kind.label, TaskHead.Input.sentence), (.label, .similarity), (.entities, .words), (.passage, .passage)])
-    func fineTuning(kind: Target.Kind, input: TaskHead.Input) async throws {
+        arguments: [
+            (Target.Kind.label, TaskHead.Input.sentence, "wordpiece"), (.label, .similarity, "wordpiece"), (.entities, .words, "wordpiece"),
+            (.passage, .passage, "wordpiece"), (.entities, .words, "mpnet"), (.label, .sentence, "modernbert"),
+        ])
+    func fineTuning(kind: Target.Kind, input: TaskHead.Input, encoder: String) async throws {
+        let encoder = Self.encoder.deletingLastPathComponent().appending(path: encoder)
         let examples = Self.examples(kind)
         let space = OutputSpace(kind, names: ["x", "y"], training: examples)
-        let features = EncoderFeatures(checkpoint: try EncoderCheckpoint(folder: Self.encoder), input: input)
+        let features = EncoderFeatures(checkpoint: try EncoderCheckpoint(folder: encoder), input: input)
         func logits(of member: Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
         let vectors = try features.values(of: examples.map(features.tokens), cores: Cores(1))
         let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head(

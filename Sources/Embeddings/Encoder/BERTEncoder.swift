@@ -39,9 +39,12 @@ public final class BERTEncoder: SentenceEncoder {
         let configuration = try EncoderConfiguration(folder: folder)
         let architecture = configuration.architecture
         checkpoint = try EncoderCheckpoint(folder: folder, configuration: configuration)
-        let settings =
+        var settings =
             "\(architecture.layers) \(architecture.heads) \(architecture.epsilon.bitPattern) \(configuration.pooling.rawValue) "
             + "\(configuration.contextLength) \(configuration.lowercases)"
+        if let modern = architecture.modern {
+            settings += " \(modern.window) \(modern.globalInterval) \(modern.globalTheta) \(modern.localTheta)"
+        }
         identity = ContentHash.hexadecimal(of: "\(try Self.hash(of: weightsFile)) \(try Self.hash(of: tokenizerFile)) \(settings)")
         self.name = name ?? folder.lastPathComponent
         self.cores = cores

@@ -10,7 +10,7 @@ package struct EncoderConfiguration: Sendable, Hashable {
     let architecture: BERTArchitecture
     let pooling: Pooling
     /// The maximum number of tokens of a text, special ones included.
-    let contextLength: Int
+    private(set) var contextLength: Int
     /// Whether a text is put in lower case before the tokenizer reads it.
     let lowercases: Bool
 
@@ -48,6 +48,8 @@ package struct EncoderConfiguration: Sendable, Hashable {
     package init(checkpoint folder: URL) throws {
         if FileManager.default.fileExists(atPath: folder.appendingPathComponent("modules.json").path) {
             try self.init(folder: folder, mayHaveHead: true)
+            // Training on ModernBERT's whole context would take many gigabytes.
+            if architecture.family == .modernbert { contextLength = min(contextLength, 512) }
         } else {
             self.init(try ConfigurationDocument.load(BERTArchitecture.self, from: folder.appendingPathComponent("config.json"), in: folder))
         }

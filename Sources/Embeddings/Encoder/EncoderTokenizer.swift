@@ -14,6 +14,8 @@ struct EncoderTokenizer: Sendable {
 
     /// One more than the largest id.
     let vocabularySize: Int
+    /// Whether each token can be assigned to its word, which for byte-level BPE needs a text whose bytes no step changes.
+    let keepsWords: Bool
     private let pipeline: Pipeline
     private let framing: TextFraming
     private let pair: PairFraming
@@ -43,17 +45,29 @@ struct EncoderTokenizer: Sendable {
             return parts
         }
         let added = try BPETokenizer.addedTokens(document["added_tokens"] ?? .array([]), file: file)
-        if let plain = added.first(where: { !$0.isSpecial }) { throw unsupported("added_tokens", plain.content, "special tokens only") }
-        let model = document["model"] ?? .null, vocabulary: EncoderVocabulary
+        let model = document["model"] ?? .null
+        let processor: JSONValue = document["post_processor"] ?? .null
         // Old files leave the type out.
-        switch model["type"]?.string ?? (model["unk_id"] != nil ? "Unigram" : model["merges"] != nil ? "BPE" : "WordPiece") {
+        let type: String = model["type"]?.string ?? (model["unk_id"] != nil ? "Unigram" : model["merges"] != nil ? "BPE" : "WordPiece")
+        if type != "BPE", let plain = added.first(where: { !$0.isSpecial }) {
+            throw unsupported("added_tokens", plain.content, "special tokens only")
+        }
+        let entries: [JSONValue] = document["added_tokens"]?.array ?? []
+        let absorbsSpaces = entries.contains { (token: JSONValue) -> Bool in
+            token["special"]?.bool != true && ["lstrip", "rstrip"].contains { token[$0]?.bool == true }
+        }
+        let normalizer: JSONValue = document["normalizer"] ?? .null
+        keepsWords = type != "BPE" || (normalizer == .null && !absorbsSpaces)
+        switch type {
         case "WordPiece":
-            vocabulary = try EncoderVocabulary(named: model["vocab"], special: added, file: file)
+            let vocabulary = try EncoderVocabulary(named: model["vocab"], special: added, file: file)
             _ = try parts("pre_tokenizer", "BertPreTokenizer")
             pipeline = .wordPiece(
                 BERTWords(json: try parts("normalizer", "BertNormalizer")[0]), try WordPiece(model, vocabulary, file: file))
+            framing = try TextFraming(json: processor, ids: vocabulary.ids, file: file)
+            vocabularySize = vocabulary.count
         case "Unigram":
-            vocabulary = try EncoderVocabulary(scored: model["vocab"], special: added, file: file)
+            let vocabulary = try EncoderVocabulary(scored: model["vocab"], special: added, file: file)
             let marks = try parts("pre_tokenizer", "WhitespaceSplit", "Metaspace")[1]
             let metaspace = try Metaspace(json: marks, field: "pre_tokenizer.Metaspace", file: file)
             guard metaspace.front == .always, metaspace.splits else {
@@ -61,18 +75,17 @@ struct EncoderTokenizer: Sendable {
             }
             let map = try CharacterMap(json: try parts("normalizer", "Precompiled")[0], file: file)
             pipeline = .unigram(map, metaspace, try Unigram(model, vocabulary, file: file))
+            framing = try TextFraming(json: processor, ids: vocabulary.ids, file: file)
+            vocabularySize = vocabulary.count
         case "BPE":
-            vocabulary = try EncoderVocabulary(named: model["vocab"], special: added, file: file)
-            // Tokens are assigned to words by their bytes, which no step may change.
             _ = try parts("pre_tokenizer", "ByteLevel")
-            _ = try parts("normalizer", JSONValue.null.kind)
-            pipeline = .bytePairs(try BPETokenizer(json: Data(json), name: file))
-        case let type: throw unsupported("model.type", type, "WordPiece, Unigram, BPE")
+            let pairs = try BPETokenizer(json: Data(json), name: file)
+            pipeline = .bytePairs(pairs)
+            framing = pairs.framing
+            vocabularySize = pairs.vocabularySize
+        default: throw unsupported("model.type", type, "WordPiece, Unigram, BPE")
         }
-        let processor: JSONValue = document["post_processor"] ?? .null
-        framing = try TextFraming(json: processor, ids: vocabulary.ids, file: file)
         guard !framing.before.isEmpty else { throw unsupported("post_processor", "a text without a token before it", "TemplateProcessing") }
-        vocabularySize = vocabulary.count
         pair = PairFraming(json: processor, separator: framing.after)
     }
 

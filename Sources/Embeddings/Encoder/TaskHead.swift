@@ -38,6 +38,18 @@ package struct TaskHead: Sendable, Hashable {
 }
 
 extension EncoderCheckpoint {
+    /// Throws `EncoderError` if the encoder cannot carry a head for this input.
+    package func requireSupport(for input: TaskHead.Input) throws {
+        if input.isModule { return }
+        // transformers puts a further layer before such a head of ModernBERT, so an export would answer differently there.
+        if configuration.architecture.family == .modernbert {
+            throw EncoderError(folder.path, "ModernBERT can learn labels and scores here, but no entities or passages")
+        }
+        guard tokenizer.keepsWords else {
+            throw EncoderError(folder.path, "its tokenizer changes texts, so it cannot mark the words of entities or passages")
+        }
+    }
+
     /// The head in the encoder's folder; nil if the weights have none for this input.
     package func storedHead(for input: TaskHead.Input, outputs: Int) throws -> TaskHead? {
         let file = try SafetensorsFile(input.file(in: folder))

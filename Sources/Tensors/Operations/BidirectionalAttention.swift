@@ -4,7 +4,9 @@ extension Tape {
     /// Multi-head attention in which each row attends over its whole packed sequence, as in BERT (arXiv:1810.04805).
     ///
     /// `q`, `k`, `v`: columns of [T, …], H·D wide; returns [T, H·D].
-    package func bidirectionalAttention(q: Columns, k: Columns, v: Columns, headWidth D: Int, sequences: PackedSequences) -> Tensor {
+    package func bidirectionalAttention(
+        q: Columns, k: Columns, v: Columns, headWidth D: Int, sequences: PackedSequences, bias: DistanceBias? = nil
+    ) -> Tensor {
         let T = sequences.rows, width = q.width, heads = width / D
         precondition(!isRecording || !(q.overlaps(k) || q.overlaps(v) || k.overlaps(v)), "cores would add to one gradient")
         precondition(width % D == 0 && k.width == width && v.width == width, "heads do not divide")
@@ -16,23 +18,40 @@ extension Tape {
         let (qStride, kStride, vStride) = (q.stride, k.stride, v.stride)
         nonisolated(unsafe) let (query, key, value, output) = unsafe (q.base, k.base, v.base, y.base)
         share(ranges.count * heads, floats: longest * longest * D / 8) { items in
-            let keys = pool.storage(ck_packed_size(D, longest)), scratch = pool.storage(ck_attend_scratch(longest))
+            let keys = pool.storage(ck_packed_size(D, longest))
+            let scratch = pool.storage(bias == nil ? ck_attend_scratch(longest) : ck_packed_size(longest, D))
+            let scores = bias == nil ? scratch : pool.storage(Self.biasedRows * longest)
             for item in items {
                 let (first, n, column) = (ranges[item / heads].lowerBound, ranges[item / heads].count, item % heads * D)
                 unsafe ck_pack(key + first * kStride + column, kStride, D, n, 1, keys.base)
-                unsafe ck_attend(
-                    n, 0, n, D, query + first * qStride + column, qStride, keys.base, value + first * vStride + column, vStride, scale,
-                    output + first * width + column, width, nil, scratch.base)
+                let queries = unsafe query + first * qStride + column
+                let values = unsafe value + first * vStride + column
+                let results = unsafe output + first * width + column
+                guard let bias else {
+                    unsafe ck_attend(n, 0, n, D, queries, qStride, keys.base, values, vStride, scale, results, width, nil, scratch.base)
+                    continue
+                }
+                unsafe ck_pack(values, vStride, n, D, 0, scratch.base)
+                for start in stride(from: 0, to: n, by: Self.biasedRows) {
+                    let rows = min(Self.biasedRows, n - start)
+                    unsafe ck_gemm(rows, n, D, queries + start * qStride, qStride, 0, keys.base, scores.base, n, nil)
+                    unsafe bias.add(to: scores.base, queries: start..<start + rows, keys: n, head: item % heads, scale: scale)
+                    for row in 0..<rows { _ = unsafe ck_softmax(scores.base + row * n, n, scale, scores.base + row * n) }
+                    unsafe ck_gemm(rows, D, n, scores.base, n, 0, scratch.base, results + start * width, width, nil)
+                }
             }
-            withExtendedLifetime((keys, scratch)) {}
+            withExtendedLifetime((keys, scratch, scores)) {}
         }
-        unsafe record(y) { [self] dy in unsafe addAttentionGradients(dy, q: q, k: k, v: v, headWidth: D, ranges: ranges) }
+        unsafe record(y) { [self] dy in unsafe addAttentionGradients(dy, q: q, k: k, v: v, headWidth: D, ranges: ranges, bias: bias) }
         return y
     }
 
+    /// The queries whose scores are held at once if there is a bias, which keeps the memory linear in the length.
+    private static let biasedRows = 48
+
     /// Computes each head's probabilities P again, and adds dV = Pᵀ·dY, dQ = dS·K and dK = dSᵀ·Q, with dS the gradient of the scores.
     private func addAttentionGradients(
-        _ dy: UnsafeMutablePointer<Float>, q: Columns, k: Columns, v: Columns, headWidth D: Int, ranges: [Range<Int>]
+        _ dy: UnsafeMutablePointer<Float>, q: Columns, k: Columns, v: Columns, headWidth D: Int, ranges: [Range<Int>], bias: DistanceBias?
     ) {
         let heads = q.width / D
         let scale = 1 / Float(D).squareRoot()
@@ -58,6 +77,7 @@ extension Tape {
                 }
                 unsafe ck_pack(head(of: k), k.stride, D, n, 1, packed.base)
                 unsafe ck_gemm(n, n, D, head(of: q), q.stride, 0, packed.base, slopes.base, n, nil)
+                if let bias { unsafe bias.add(to: slopes.base, queries: 0..<n, keys: n, head: item % heads, scale: scale) }
                 for row in 0..<n { _ = unsafe ck_softmax(slopes.base + row * n, n, scale, probabilities.base + row * n) }
                 unsafe ck_pack(head(of: v), v.stride, D, n, 1, packed.base)
                 unsafe ck_gemm(n, n, D, dOutput, q.width, 0, packed.base, slopes.base, n, nil)

@@ -13,6 +13,24 @@ extension Tape {
         return y
     }
 
+    /// gelu(gate) · up by the same formula, each row of `x` holding the gates and then the ups.
+    ///
+    /// `x`: [T, 2F]; returns [T, F].
+    package func polynomialGeGLU(_ x: Tensor) -> Tensor {
+        precondition(!isRecording, "this GELU has no backward pass")
+        let F = x.width / 2
+        let y = make([x.rows, F], requiresGradient: false)
+        nonisolated(unsafe) let (input, output) = unsafe (x.base, y.base)
+        share(x.rows, floats: 4 * F) { rows in
+            for row in rows {
+                let gates = unsafe input + 2 * row * F
+                let results = unsafe output + row * F
+                for i in 0..<F { unsafe results[i] = Self.gelu(of: gates[i]) * gates[F + i] }
+            }
+        }
+        return y
+    }
+
     /// x · Φ(x) = max(x, 0) − |x| · erfc(|x| / √2) / 2.
     @inline(__always) private static func gelu(of x: Float) -> Float {
         // Beyond 8 the second term is below the rounding error, and would become subnormal, which is slow.

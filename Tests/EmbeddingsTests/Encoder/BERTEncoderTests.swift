@@ -85,7 +85,7 @@ struct BERTEncoderTests {
         "refuses another kind of model with the fault and an encoder that works",
         arguments: [
             ("modules.json", nil, "", "no modules.json"), ("modules.json", "models.Pooling", "models.Dense", "Dense"),
-            ("modules.json", "1_Pooling", "../x", "pooling in 1_Pooling"), ("config.json", #""bert""#, #""mpnet""#, "mpnet"),
+            ("modules.json", "1_Pooling", "../x", "pooling in 1_Pooling"), ("config.json", #""bert""#, #""deberta""#, "deberta"),
             ("config.json", #""gelu""#, #""relu""#, "hidden_act"), ("config.json", ": 20", ": 21", "intermediate.dense.weight"),
             ("1_Pooling/config.json", "mean_tokens", "max_tokens", "pooling_mode_max_tokens"),
             ("1_Pooling/config.json", "false", "true", "mean with cls"), ("tokenizer.json", #""WordPiece""#, #""WordLevel""#, "model.type"),

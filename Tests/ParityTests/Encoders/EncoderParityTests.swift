@@ -19,7 +19,7 @@ struct EncoderParityTests {
     /// fp32 sums in another order, in vectors of length 1.
     private static let tolerance: Float = 1e-5
 
-    @Test("on the committed encoders", arguments: ["wordpiece", "unigram", "distilbert", "roberta"])
+    @Test("on the committed encoders", arguments: ["wordpiece", "unigram", "distilbert", "roberta", "mpnet", "modernbert"])
     func committed(name: String) async throws { _ = try await compare(Self.fixtures.appendingPathComponent(name)) }
 
     @Test("on the reference's encoders", .enabled(if: Parity.folder(of: "encoders") != nil, "\(Parity.reason)"))

@@ -47,7 +47,7 @@ struct EncoderNameTests {
 
     @Test(
         "is refused before its weights are downloaded",
-        arguments: [("config.json", #"{"model_type":"mpnet"}"#), ("config_sentence_transformers.json", #"{"default_prompt_name":"q"}"#)])
+        arguments: [("config.json", #"{"model_type":"albert"}"#), ("config_sentence_transformers.json", #"{"default_prompt_name":"q"}"#)])
     func unsupported(file: String, content: String) async throws {
         try await fetch(changing: [file: content]) { result, paths in
             let message = "\(try #require(throws: HubError.self) { try result.get() })"

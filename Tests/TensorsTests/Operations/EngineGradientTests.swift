@@ -26,13 +26,14 @@ struct EngineGradientTests {
         Self.attention(group: group, headWidth: headWidth, fused: false).check(asParameters: false)
     }
 
-    @Test("of bidirectional attention", arguments: [4, 32])
-    func bidirectionalAttention(D: Int) {
+    @Test("of bidirectional attention", arguments: [4, 32], [false, true])
+    func bidirectionalAttention(D: Int, hasBias: Bool) {
+        let bias = hasBias ? DistanceBias(reach: 2, values: [-1e30, 0.5, 1, -1, 0, 0.3, -0.5, 2, 0.7, -1e30]) : nil
         let sequences = PackedSequences(lengths: [1, 5, 33])
         GradientCase("bidirectional attention, width \(D)", [.init([sequences.rows, 6 * D], seed: 25)]) {
             $0.bidirectionalAttention(
                 q: $1[0].columns(0..<2 * D), k: $1[0].columns(2 * D..<4 * D), v: $1[0].columns(4 * D..<6 * D), headWidth: D,
-                sequences: sequences)
+                sequences: sequences, bias: bias)
         }.check(asParameters: false)
     }
 
