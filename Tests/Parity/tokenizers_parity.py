@@ -15,6 +15,12 @@ from tokenizers import AddedToken, Regex, Tokenizer, decoders, models, normalize
 
 QWEN2 = (r"(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\r\n\p{L}\p{N}]?\p{L}+|\p{N}| ?[^\s\p{L}\p{N}]+[\r\n]*|\s*[\r\n]+|\s+(?!\S)|\s+")
 LLAMA3 = QWEN2.replace(r"|\p{N}| ", r"|\p{N}{1,3}| ")
+QWEN35 = r"(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\r\n\p{L}\p{N}]?[\p{L}\p{M}]+|\p{N}| ?[^\s\p{L}\p{M}\p{N}]+[\r\n]*|\s*[\r\n]+|\s+(?!\S)|\s+"
+O200K = (
+    r"[^\r\n\p{L}\p{N}]?[\p{Lu}\p{Lt}\p{Lm}\p{Lo}\p{M}]*[\p{Ll}\p{Lm}\p{Lo}\p{M}]+(?i:'s|'t|'re|'ve|'m|'ll|'d)?|"
+    r"[^\r\n\p{L}\p{N}]?[\p{Lu}\p{Lt}\p{Lm}\p{Lo}\p{M}]+[\p{Ll}\p{Lm}\p{Lo}\p{M}]*(?i:'s|'t|'re|'ve|'m|'ll|'d)?|"
+    r"\p{N}{1,3}| ?[^\s\p{L}\p{N}]+[\r\n/]*|\s*[\r\n]+|\s+(?!\S)|\s+"
+)
 
 WORDS = """the of and to in is you that it he was for on are as with his they at be this have from or one had by word but not what all
 were we when your can said there use an each which she do how their if will up other about out many then them these so some her would make
@@ -192,6 +198,8 @@ def flags(rng, corpus):
 
 FAMILIES = {
     "gpt2": gpt2, "smollm": smollm, "smollm2": smollm2, "qwen2": qwen2, "llama3": llama3, "llama2": llama2, "flags": flags,
+    "qwen35": lambda rng, corpus: byte_level(rng, corpus, split(QWEN35), normalizer=normalizers.NFC()),
+    "o200k": lambda rng, corpus: byte_level(rng, corpus, split(O200K)),
     "metaspace-first": lambda rng, corpus: metaspace(rng, corpus, "first", False),
     "metaspace-always-split": lambda rng, corpus: metaspace(rng, corpus, "always", True, decoder=decoders.Metaspace(prepend_scheme="always")),
     "metaspace-never": lambda rng, corpus: metaspace(rng, corpus, "never", True, decoder=decoders.Metaspace(prepend_scheme="never")),

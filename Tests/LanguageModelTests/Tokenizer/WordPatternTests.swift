@@ -1,3 +1,4 @@
+import Randomness
 import Testing
 
 @testable import LanguageModel
@@ -48,6 +49,18 @@ struct WordPatternTests {
         ])
     func qwen2(text: String, expected: [String]) {
         #expect(words(text, .qwen2) == expected)
+    }
+
+    @Test("each pattern cuts random texts as a regular expression engine does", arguments: WordPattern.allCases)
+    func randomTexts(pattern: WordPattern) throws {
+        let regex = try Regex(pattern.rawValue).matchingSemantics(.unicodeScalar)
+        let alphabet = Array("aAsSlL''  \n\r\t/!1٣ǅʰ東é\u{301}\u{93F}\u{A0}😀\u{1D400}".unicodeScalars)
+        var generator = SeedTree(root: 1).generator
+        for _ in 0..<300 {
+            let text = (0..<10).map { _ in String(alphabet[generator.index(below: alphabet.count)]) }.joined()
+            let expected: [String] = text.matches(of: regex).map { String(text.unicodeScalars[$0.range]) }
+            try #require(words(text, PreTokenizer(digits: .untouched, pattern: pattern)) == expected, "\(text.debugDescription)")
+        }
     }
 
     @Test("classes are the Unicode properties that the patterns name")
