@@ -133,6 +133,90 @@ extension CommandLineTests {
             }
         }
 
+        private func copyHelper(to place: Workplace) throws {
+            let helper = Program.root.appendingPathComponent("Examples/Agents/start_once.py")
+            try FileManager.default.copyItem(at: helper, to: place.folder.appendingPathComponent("start_once.py"))
+        }
+
+        /// Makes the agent of a workplace start once, and count its starts in a file.
+        private func startOnce(in place: Workplace) throws {
+            try copyHelper(to: place)
+            let start = """
+                print("x", end="", file=open("starts", "a"), flush=True)
+                print("a library's banner", end="")
+                import atexit, os
+                if os.environ["AUTODIDACT_EPISODES"] == "one": atexit.register(print, "a line after the request")
+                from start_once import start_once
+                start_once()
+
+                """
+            try Data((start + (try text("agent.py", in: place))).utf8).write(to: place.folder.appendingPathComponent("agent.py"))
+        }
+
+        @Test("an agent that starts once has the same results, and is told not to upload traces")
+        func oneStart() async throws {
+            try await with("assert os.environ['OPENAI_AGENTS_DISABLE_TRACING'] == '1'\n" + Self.talker) { place in
+                let arguments = Self.evaluation + ["--problems", "5", "--json"]
+                let each = try await Program.run(arguments, in: place.folder)
+                try startOnce(in: place)
+                let once = try await Program.run(arguments, in: place.folder)
+                let expected = try #require(try json(each.output) as? [String: Any], "\(each)")
+                let found = try #require(try json(once.output) as? [String: Any], "\(once)")
+                for field in ["meanAtK", "greedy", "notes"] {
+                    let value = try #require(expected[field])
+                    #expect(NSArray(array: [value]).isEqual(to: [found[field] ?? ""]), "\(each) \(once)")
+                }
+                // The first start only asks for many episodes.
+                #expect(try text("starts", in: place) == "xx")
+            }
+        }
+
+        @Test(
+            "if it starts once, a crash or a time-out costs one episode, and a lost or hanging process is replaced",
+            arguments: [("sys.exit(3)", "xx"), ("time.sleep(1000)", "xxx"), ("os.kill(os.getppid(), 9); time.sleep(1000)", "xxx")])
+        func oneStartFailure(ending: String, starts: String) async throws {
+            let agent = """
+                chat(asked, max_tokens=1)
+                try: os.mkdir("once")
+                except FileExistsError: print('{"correct": true}'); sys.exit()
+                open("failed", "w").write(str(os.getpid()))
+                \(ending)
+                """
+            try await with(agent) { place in
+                try startOnce(in: place)
+                let options = ["--problems", "2", "--episodes-at-once", "1", "--step-timeout", "8s"]
+                let outcome = try await Program.run(Self.evaluation + options, in: place.folder)
+                #expect(outcome.code == 0 && outcome.output.contains("1 unscorable") && outcome.output.contains("100.0"), "\(outcome)")
+                #expect(try text("starts", in: place) == starts)
+                #expect(kill(try #require(Int32(try text("failed", in: place))), 0) != 0)
+            }
+        }
+
+        @Test("a function serves all episodes in one process, and its exception is reported", arguments: ["def", "async def"])
+        func served(keyword: String) async throws {
+            try await with("") { place in
+                try copyHelper(to: place)
+                let agent = """
+                    from start_once import serve_episodes
+                    \(keyword) play(goal, key):
+                        print("a log without an end", end="", flush=True)
+                        assert sys.stdin.read() == ""
+                        if os.path.exists("broken"): raise KeyError("mine")
+                        reply = post("chat/completions", key, messages=[{"role": "user", "content": goal["question"]}], max_tokens=1)
+                        return {"correct": "choices" in reply}
+                    serve_episodes(play)
+                    """
+                let client = Self.prelude.split(separator: "\n").filter { !$0.contains("row") }.joined(separator: "\n")
+                try Data((client + "\n" + agent).utf8).write(to: place.folder.appendingPathComponent("agent.py"))
+                let arguments = Self.evaluation + ["--problems", "3"]
+                let outcome = try await Program.run(arguments, in: place.folder)
+                #expect(outcome.code == 0 && outcome.output.contains("0 unscorable") && outcome.output.contains("100.0"), "\(outcome)")
+                try Data().write(to: place.folder.appendingPathComponent("broken"))
+                let broken = try await Program.run(arguments, in: place.folder)
+                #expect(broken.failed(2, naming: "goals.jsonl:", "KeyError: 'mine'"), "\(broken)")
+            }
+        }
+
         @Test("episodes that hold a lock during their calls take turns")
         func lock() async throws {
             let agent =

@@ -2,7 +2,7 @@ import Autodidact
 import Synchronization
 import Texts
 
-/// The process of an agent for one episode, with its requests that wait for a reply.
+/// An agent in one episode, with its requests that wait for a reply.
 ///
 /// Requests that arrive together are answered one after another.
 final class AgentEpisode: AgentSession {
@@ -17,7 +17,8 @@ final class AgentEpisode: AgentSession {
     }
 
     private enum Event: Sendable {
-        case call(Int, ModelCall), ended
+        case call(Int, ModelCall)
+        case ended(AgentEnding)
         /// The wait of this number has taken too long.
         case late(Int)
     }
@@ -35,27 +36,24 @@ final class AgentEpisode: AgentSession {
     /// The agent's command, for messages.
     let name: String
 
-    private let child: ChildProcess
+    private let work: any AgentWork
     private let patience: Duration
     private let events: AsyncStream<Event>
     private let send: AsyncStream<Event>.Continuation
     private let state = Mutex(State())
 
-    /// The bytes at the end of the output that are judged.
-    private static let outputKept = 1 << 20
-
-    /// Starts the agent with a row on its standard input.
+    /// Follows an agent that has been started.
     ///
     /// - Parameter patience: The time that it may take until its next call or its end.
-    init(key: String, command: UserCommand, variables: [String: String], row: String, patience: Duration) {
-        (self.key, name, self.patience) = (key, command.name, patience)
+    init(key: String, name: String, work: any AgentWork, patience: Duration) {
+        self.key = key
+        self.name = name
+        self.work = work
+        self.patience = patience
         (events, send) = AsyncStream.makeStream()
-        child = command.start(adding: variables, output: OutputBuffer(latest: Self.outputKept))
-        child.send(Array((row + "\n").utf8))
-        child.finishInput()
-        Task { [child, send] in
-            _ = await child.life.result
-            send.yield(.ended)
+        Task { [send] in
+            let ending = await work.ending()
+            send.yield(.ended(ending))
         }
     }
 
@@ -74,10 +72,11 @@ final class AgentEpisode: AgentSession {
             switch event {
             case .call(let number, let call): return .call(number, call)
             case .late(let number) where number != wait: continue
-            case .late: return failure("made no call and did not end within \(patience) (--step-timeout)")
-            case .ended:
-                if case .success(.exited(0)) = await child.life.result { return .finished(output: child.output.text) }
-                return failure(await child.ending)
+            case .late:
+                work.noteTimeout()
+                return failure("made no call and did not end within \(patience) (--step-timeout)")
+            case .ended(.finished(let output)): return .finished(output: output)
+            case .ended(.failed(let fault)): return failure(fault)
             }
         }
         return .failed("the agent \(name) was stopped")
@@ -92,7 +91,7 @@ final class AgentEpisode: AgentSession {
 
     /// Kills the agent's processes, and gives up its open calls; `end()` waits until they are gone.
     func stop() {
-        child.stop()
+        work.stop()
         send.finish()
         let waiting = state.withLock { state in
             defer { (state.waiting, state.isOver) = ([:], true) }
@@ -104,7 +103,7 @@ final class AgentEpisode: AgentSession {
     /// Kills the agent's processes, and waits until they are gone.
     func end() async {
         stop()
-        await child.end()
+        await work.awaitStop()
     }
 
     func reply(to call: ModelCall) async -> Action? {
@@ -128,6 +127,6 @@ final class AgentEpisode: AgentSession {
         let (refusal, calls) = state.withLock { ($0.refusal, $0.calls) }
         let refused = refusal.map { ", after a request was refused: \($0)" } ?? ""
         let remedy = refusal == nil && calls > 0 ? "; if the model's reply is the cause, catch that and print {\"correct\": false}" : ""
-        return .failed("the agent \(name) \(fault)\(refused)\(child.lastErrors)\(remedy)")
+        return .failed("the agent \(name) \(fault)\(refused)\(work.lastErrors)\(remedy)")
     }
 }

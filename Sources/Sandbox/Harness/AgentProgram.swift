@@ -2,7 +2,7 @@ package import Autodidact
 import Synchronization
 import Texts
 
-/// A user's agent in any language: one process for each episode, which calls the policy through the OpenAI API.
+/// A user's agent in any language, which calls the policy through the OpenAI API; each episode has a process, or all share one.
 ///
 /// docs/guides/agents.md states the protocol. The agent's requests become the calls of an environment, so rollouts batch them.
 package final class AgentProgram: HarnessProgram {
@@ -11,6 +11,10 @@ package final class AgentProgram: HarnessProgram {
         var server: Task<Void, any Error>?
         /// The running episodes, by API key.
         var episodes: [String: AgentEpisode] = [:]
+        /// Whether the agent has asked to play all episodes in one process.
+        var startsOnce = false
+        /// The processes that have been started for that; new episodes go to the last.
+        var hosts: [AgentHost] = []
         var hasWarned = false
     }
 
@@ -66,6 +70,7 @@ package final class AgentProgram: HarnessProgram {
         }
         for episode in ended.episodes.values { episode.stop() }
         for episode in ended.episodes.values { await episode.end() }
+        for host in ended.hosts { await host.end() }
         ended.server?.cancel()
         _ = await ended.server?.result
     }
@@ -75,14 +80,16 @@ package final class AgentProgram: HarnessProgram {
         let key = "sk-" + (0..<3).map { _ in String(UInt64.random(in: .min ... .max), radix: 16) }.joined()
         return state.withLock { state in
             guard let address = state.baseURL else { return nil }
-            var variables = ["OPENAI_BASE_URL": address, "OPENAI_API_BASE": address, "OPENAI_API_KEY": key]
+            var variables = ["OPENAI_BASE_URL": address, "OPENAI_API_BASE": address, "OPENAI_API_KEY": key, AgentHost.variable: "one"]
             // The OpenAI Agents SDK would post each episode to api.openai.com.
             let tracing = "OPENAI_AGENTS_DISABLE_TRACING"
             variables[tracing] = UserCommand.variables[tracing] ?? "1"
             // A proxy of the user's could not reach this machine's loopback interface.
             let exempt = [UserCommand.variables["no_proxy"] ?? UserCommand.variables["NO_PROXY"], "127.0.0.1"].compactMap(\.self)
             for name in ["NO_PROXY", "no_proxy"] { variables[name] = exempt.first == "*" ? "*" : exempt.joined(separator: ",") }
-            let episode = AgentEpisode(key: key, command: command, variables: variables, row: row, patience: limits.step)
+            if state.startsOnce && state.hosts.last?.isAvailable != true { state.hosts.append(AgentHost(command, variables: variables)) }
+            let work: any AgentWork = state.hosts.last?.begin(key: key, row: row) ?? AgentProcess(command, variables: variables, row: row)
+            let episode = AgentEpisode(key: key, name: command.name, work: work, patience: limits.step)
             state.episodes[key] = episode
             return episode
         }
@@ -93,6 +100,9 @@ package final class AgentProgram: HarnessProgram {
         await episode.end()
         state.withLock { $0.episodes[episode.key] = nil }
     }
+
+    /// Gives all further episodes to one process, which is replaced if it ends or an episode hangs in it.
+    fileprivate func startOnce() { state.withLock { $0.startsOnce = true } }
 
     fileprivate func warnOfConstraint() {
         let isFirst = state.withLock { state in
@@ -117,6 +127,13 @@ private struct AgentEnvironment: ExternalEnvironment {
 
     mutating func reset() async -> Transition {
         episode = program.begin(row: row)
+        let move = await episode?.next()
+        guard let first = episode, case .finished(let output)? = move, AgentHost.isRequested(by: output) else {
+            return await transition(after: move)
+        }
+        program.startOnce()
+        await program.end(first)
+        episode = program.begin(row: row)
         return await next()
     }
 
@@ -133,8 +150,13 @@ private struct AgentEnvironment: ExternalEnvironment {
     }
 
     private mutating func next() async -> Transition {
-        guard let episode else { return .outcome(.unscorable(reason: "the agent's server is not running")) }
-        switch await episode.next() {
+        let move = await episode?.next()
+        return await transition(after: move)
+    }
+
+    private mutating func transition(after move: AgentEpisode.Move?) async -> Transition {
+        guard let episode, let move else { return .outcome(.unscorable(reason: "the agent's server is not running")) }
+        switch move {
         case .call(let number, let call):
             pending = number
             return .call(call)

@@ -56,7 +56,8 @@ struct AgentResponder: Sendable {
         let head = request.head, episode = head.bearerToken.flatMap { session(String($0)) }
         do {
             guard let episode else {
-                throw Refused(.invalid("send the OPENAI_API_KEY of a running episode", code: "invalid_api_key", status: .unauthorized))
+                let remedy = "send the OPENAI_API_KEY of a running episode; an agent that starts once gets a key with each episode"
+                throw Refused(.invalid(remedy, code: "invalid_api_key", status: .unauthorized))
             }
             switch try APIRoute(head, model: Self.model) {
             case .known(let node): return Self.response(to: head, node, endsConnection: head.endsConnection || request.hasBody)
