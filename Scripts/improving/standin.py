@@ -87,17 +87,20 @@ def stand_in(answers: dict[str, str]) -> Iterator[int]:
 def served(program: list[str], *arguments: str) -> Iterator[tuple[int, subprocess.Popen[str]]]:
     """Runs `serve` with these arguments; gives its port and its process."""
     with subprocess.Popen([program[0], "serve", *arguments, "--listen", "0", *program[1:]], stderr=subprocess.PIPE, text=True) as server:
+        echo = threading.Thread(target=sys.stderr.writelines, args=[server.stderr], daemon=True)
         try:
             lines = []
             for line in server.stderr or []:
                 lines.append(line)
                 if found := re.search(r"^serving .* at http://127.0.0.1:(\d+)/v1", line):
-                    threading.Thread(target=sys.stderr.writelines, args=[server.stderr], daemon=True).start()
+                    echo.start()
                     yield int(found[1]), server
                     return
             raise SystemExit("the server did not start: " + "".join(lines))
         finally:
             server.terminate()
+            if echo.is_alive():
+                echo.join(timeout=60)
 
 
 def model_at(port: int) -> str:
