@@ -96,8 +96,11 @@ struct TakeoverRound: Sendable {
         guard let sure = result.sure else { preconditionFailure("the improvement was asked for a threshold") }
         let agreeing = Figures.percent(Double(sure.passed.right) / Double(max(1, sure.passed.n)))
         guard sure.isCertified else {
-            let evidence = "of its \(sure.passed.n) most confident test answers \(agreeing) agree"
-            return try decided.write(Verdict(reason: "no threshold is certified for \(Figures.percent(plan.sure)) yet; \(evidence)"))
+            let overall = Figures.percent(result.after.accuracy.value)
+            let evidence = "\(overall) of its test answers agree, and \(agreeing) of the \(sure.passed.n) most confident"
+            let cause = sure.rowsLacking == nil ? "if later rounds do no better, lower --sure" : "that is too little evidence"
+            let reason = "no threshold is certified for \(Figures.percent(plan.sure)) yet: \(evidence); \(cause)"
+            return try decided.write(Verdict(reason: reason))
         }
         if SystemDisk().exists(export) { try SystemDisk().remove(export) }
         var exporting = ExportRequest(run: result.id)
