@@ -52,10 +52,7 @@ struct EncoderTokenizer: Sendable {
         if type != "BPE", let plain = added.first(where: { !$0.isSpecial }) {
             throw unsupported("added_tokens", plain.content, "special tokens only")
         }
-        let entries: [JSONValue] = document["added_tokens"]?.array ?? []
-        let absorbsSpaces = entries.contains { (token: JSONValue) -> Bool in
-            token["special"]?.bool != true && ["lstrip", "rstrip"].contains { token[$0]?.bool == true }
-        }
+        let absorbsSpaces = added.contains { !$0.isSpecial && ($0.takesSpaceBefore || $0.takesSpaceAfter) }
         let normalizer: JSONValue = document["normalizer"] ?? .null
         keepsWords = type != "BPE" || (normalizer == .null && !absorbsSpaces)
         switch type {
