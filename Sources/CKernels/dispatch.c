@@ -185,6 +185,10 @@ void ck_gelu_backward(long rows, long width, int gated, const float *x, const fl
     chosen->gelu_backward(rows, width, gated, x, dy, dx);
 }
 
+void ck_polynomial_gelu(long rows, long width, int gated, const float *x, float *y) {
+    chosen->polynomial_gelu(rows, width, gated, x, y);
+}
+
 void ck_attend_window(long rows, long step, long n, long window, long width, const float *query, long query_stride, const float *keys, const float *values, long value_stride, float scale, float *output, long output_stride, float *logsumexps, float *scratch) {
     chosen->attend_window(rows, step, n, window, width, query, query_stride, keys, values, value_stride, scale, output, output_stride, logsumexps, scratch);
 }

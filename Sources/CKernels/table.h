@@ -40,6 +40,7 @@ typedef struct {
     void (*layernorm_backward)(long, long, const float *, const float *, const float *, const float *, const float *, float *, float *, float *);
     void (*gelu)(long, long, int, const float *, float *);
     void (*gelu_backward)(long, long, int, const float *, const float *, float *);
+    void (*polynomial_gelu)(long, long, int, const float *, float *);
     void (*attend_window)(long, long, long, long, long, const float *, long, const float *, const float *, long, float, float *, long, float *, float *);
     void (*attend_window_backward)(long, long, long, long, const float *, const float *, const float *, const float *, const float *, long, long, long, long, float, const float *, long, float *, float *, float *, long, long, long, float *);
     void (*narrow)(long, const float *, uint16_t *, long);

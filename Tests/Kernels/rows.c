@@ -163,11 +163,23 @@ static void check_gate(long width, Gate gate) {
     EXPECT(isnan(AT(y, 0, width - 1)) && isnan(AT(dx, 0, width - 1)));
 }
 
+static void check_polynomial_gelu(long width, bool gated) {
+    begin_case("ck_polynomial_gelu%s, width %ld", gated ? ", gated" : "", width);
+    Matrix x = uniform(ROWS, gated ? 2 * width : width, 0, 4), y = blank(ROWS, width, 0);
+    AT(x, 0, 0) = 200, AT(x, 1, width - 1) = -200;
+    double *y_ = doubles_of(y, false);
+    FOR(r, ROWS) FOR(i, width) y_[r * width + i] = AT(x, r, i) / 2 * erfc(-AT(x, r, i) / sqrt(2)) * (gated ? AT(x, r, width + i) : 1);
+    ck_polynomial_gelu(ROWS, width, gated, x.values, y.values);
+    // The formula's own error, times the largest value beside a gate.
+    expect_close("y", y, y_, 3e-6 * (gated ? 4 : 1));
+}
+
 void check_rows(void) {
     FOR(w, COUNT(widths)) {
         FOR(is_centred, 2) check_norm(widths[w], is_centred);
         FOR(has_norm, 2) check_rotation(widths[w], has_norm);
         for (Gate gate = SWIGLU; gate <= GATED_GELU; gate++) check_gate(widths[w], gate);
+        FOR(gated, 2) check_polynomial_gelu(widths[w], gated);
     }
     check_rotation(256, true);
 }

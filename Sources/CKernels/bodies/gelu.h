@@ -30,3 +30,27 @@ static void kernel_gelu_backward(long rows, long width, int gated, const float *
             v16_store_some(dx + i, v16_load_some(dx + i, n, 0) + d * slope, n);
         }
 }
+
+// x · Φ(x) = max(x, 0) − |x| · erfc(|x| / √2) / 2, with erfc(z) ≈ (1 + a₁z + … + a₆z⁶)⁻¹⁶ (Abramowitz and Stegun, 7.1.28).
+static void kernel_polynomial_gelu(long rows, long width, int gated, const float *x, float *y) {
+    // Fused multiply-adds would change the bits of embeddings that users have stored.
+#pragma clang fp contract(off)
+    for (long r = 0; r < rows; r++, x += gated ? 2 * width : width, y += width)
+        for (long i = 0; i < width; i += 16) {
+            long n = width - i < 16 ? width - i : 16;
+            v16 g = v16_load_some(x + i, n, 0);
+            // Beyond 8 the second term is below the rounding error, and would become subnormal, which is slow.
+            v16 size = v16_select(v16_absolute(g) < v16_splat(8), v16_absolute(g), v16_splat(8));
+            v16 z = size * 0.70710678f;
+            v16 power = 0.0002765672f + z * 0.0000430638f;
+            power = 0.0001520143f + z * power;
+            power = 0.0092705272f + z * power;
+            power = 0.0422820123f + z * power;
+            power = 0.0705230784f + z * power;
+            power = 1.0f + z * power;
+            UNROLLED for (int squaring = 0; squaring < 4; squaring++) power *= power;
+            v16 value = v16_select(g < v16_splat(0), v16_splat(0), g) - 0.5f * size / power;
+            if (gated) value *= v16_load_some(x + width + i, n, 0);
+            v16_store_some(y + i, value, n);
+        }
+}

@@ -23,6 +23,7 @@ const ck_table TABLE = {
     kernel_attend_backward, kernel_attend_scratch, kernel_attend_backward_scratch, kernel_logsumexp,
     kernel_softmax,  kernel_selected_logprobs, kernel_selected_logprobs_backward, kernel_argmax, kernel_draw, kernel_add,
     kernel_scale,    kernel_sum_of_squares, kernel_exp, kernel_all_finite, kernel_adamw,
-    kernel_layernorm, kernel_layernorm_backward, kernel_gelu, kernel_gelu_backward, kernel_attend_window, kernel_attend_window_backward,
+    kernel_layernorm, kernel_layernorm_backward, kernel_gelu, kernel_gelu_backward, kernel_polynomial_gelu,
+    kernel_attend_window, kernel_attend_window_backward,
     kernel_narrow, kernel_widen, kernel_round_to_half, kernel_rotate, kernel_rotate_backward,
 };

@@ -157,6 +157,9 @@ void ck_gelu(long rows, long width, int gated, const float *x, float *y);
 // dx += dL/dx.
 void ck_gelu_backward(long rows, long width, int gated, const float *x, const float *dy, float *dx);
 
+// As ck_gelu, but within 3e-6 of the exact function, and with the same bits on every processor.
+void ck_polynomial_gelu(long rows, long width, int gated, const float *x, float *y);
+
 // MARK: Attention
 
 // Keys of one key head lie in panels of 32 positions, [positions/32][width][32]; values as rows, value_stride apart.

@@ -25,8 +25,12 @@ public final class BERTEncoder: SentenceEncoder {
     private let pools = PoolStack()
     private let queue = DispatchQueue(label: "autodidact.encoder")
 
-    /// The tokens of one shard, unless a single text has more; with more, the activations leave the cache.
-    private static let shardTokens = 256
+    /// The text of one shard, about 256 tokens, unless a single text has more; with more, the activations leave the cache.
+    ///
+    /// Shards are cut by bytes, so that each core tokenizes its own.
+    private static let shardBytes = 1024
+    /// The bytes that count for the two special tokens around a text.
+    private static let framingBytes = 8
 
     /// Reads a folder.
     ///
@@ -72,27 +76,27 @@ public final class BERTEncoder: SentenceEncoder {
 
     /// Embeds as many of the first texts as fill one shard for each core.
     private func round(of texts: ArraySlice<String>) throws -> [SentenceEmbedding] {
-        var (shards, isTruncated, free): ([[[Int32]]], [Bool], Int) = ([], [], 0)
+        var shards: [[String]] = []
+        var free = 0
         for text in texts {
-            let tokens = tokens(of: text)
-            if tokens.ids.count > free {
+            let size = text.utf8.count + Self.framingBytes
+            if size > free {
                 guard shards.count < cores.count else { break }
                 shards.append([])
-                free = Self.shardTokens
+                free = Self.shardBytes
             }
-            shards[shards.count - 1].append(tokens.ids)
-            isTruncated.append(tokens.isTruncated)
-            free -= tokens.ids.count
+            shards[shards.count - 1].append(text)
+            free -= size
         }
-        let sums = Mutex([[[Float]]](repeating: [], count: shards.count))
+        let results = Mutex([[SentenceEmbedding?]](repeating: [], count: shards.count))
         WorkerGroup.forEach(shards.count, on: cores) { [shards] shard, workers in
-            let pooled = pools.lending { self.pooled(shards[shard], on: Tape(pool: $0, workers: workers)) }
-            sums.withLock { $0[shard] = pooled }
+            let read = shards[shard].map(tokens)
+            let sums = pools.lending { pooled(read.map(\.ids), on: Tape(pool: $0, workers: workers)) }
+            let embeddings = zip(sums, read).map { SentenceEmbedding(normalizing: $0, tokens: $1.ids.count, isTruncated: $1.isTruncated) }
+            results.withLock { $0[shard] = embeddings }
         }
-        return try zip(sums.withLock { $0 }.joined(), zip(shards.joined(), isTruncated)).map { sum, text in
-            guard let embedding = SentenceEmbedding(normalizing: sum, tokens: text.0.count, isTruncated: text.1) else {
-                throw EncoderError(name, "its weights give a vector that is zero or not finite")
-            }
+        return try results.withLock { $0 }.joined().map { embedding in
+            guard let embedding else { throw EncoderError(name, "its weights give a vector that is zero or not finite") }
             return embedding
         }
     }
