@@ -89,7 +89,8 @@ struct Bench {
 
     /// Sampling of `new` tokens after each of some random prompts.
     func samplingRound(sequences: Int, prompt: Int, new: Int) -> () -> Void {
-        let sampler = Sampler(model.directory.transformer, cores: cores)
+        // With drafts the speed would depend on how repetitive the text is.
+        let sampler = Sampler(model.directory.transformer, adapter: nil, cores: cores, drafter: nil)
         let requests = model.sequences(sequences, length: prompt, key: key("prompts")).enumerated().map { index, tokens in
             ContinuationRequest(prompt: tokens, keys: [key("sample", index).key])
         }

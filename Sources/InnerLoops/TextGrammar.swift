@@ -91,6 +91,25 @@ public struct TextGrammar: Sendable, Hashable {
             return canEnd || !ways.isEmpty
         }
 
+        /// The bytes that must follow, at most so many; only literal texts count.
+        package func forcedText(limit: Int) -> [UInt8] {
+            var position = self
+            var text: [UInt8] = []
+            while text.count < limit, !position.canEnd, let byte = position.onlyNextByte, position.take(byte) { text.append(byte) }
+            return text
+        }
+
+        private var onlyNextByte: UInt8? {
+            var only: UInt8?
+            for way in ways {
+                guard let step = way.last, case .text(let bytes) = rules[step.part], only ?? bytes[step.done] == bytes[step.done] else {
+                    return nil
+                }
+                only = bytes[step.done]
+            }
+            return only
+        }
+
         private func writes(_ way: [Step], _ byte: UInt8) -> Bool {
             guard let step = way.last else { return false }
             return switch rules[step.part] {

@@ -12,7 +12,8 @@ struct GuidedEngineTests {
 
     /// What an engine over random weights writes: texts, tokens, and why each ended.
     private static func written(
-        _ constraint: TextConstraint?, temperature: Float, samples: Int = 12, tokens: Int = 40
+        _ constraint: TextConstraint?, temperature: Float, samples: Int = 12, tokens: Int = 40, stopStrings: [String] = [],
+        drafter: Drafter? = nil
     ) async throws -> [(text: String, tokens: [GeneratedToken], end: StopReason?)] {
         let model = try TinyModel.make()
         let engine = EmbeddedEngine(model, conversation: ConversationEncoder(plain: model.tokenizer), limits: limits, cores: Cores(1))
@@ -20,8 +21,9 @@ struct GuidedEngineTests {
             prompts: [model.tokenizer.encode("say")], samples: samples,
             options: SamplingOptions(temperature: temperature, maximumTokens: tokens), keys: [SeedTree(root: 3)], alternatives: 1)
         request.constraint = constraint
+        request.options.stopStrings = stopStrings
         let ticket = try engine.submit(request)
-        let work = Task { await engine.run() }
+        let work = Task { await engine.run(drafter: drafter) }
         var answers = Array(repeating: (text: "", tokens: [GeneratedToken](), end: StopReason?.none), count: samples)
         for await event in ticket.events {
             switch event {
@@ -58,6 +60,18 @@ struct GuidedEngineTests {
         #expect(temperature == 0 || Set(answers.map(\.text)).count > 6)
         let cut = try await Self.written(TextConstraint(Self.grammar), temperature: temperature, samples: 1, tokens: 4)
         #expect(cut[0].text == "{\"a\"" && cut[0].end == .length)
+    }
+
+    @Test(
+        "drafts change no answer, also if a stop string lies within forced text", .enabled(if: MatrixProduct.usesKernels),
+        arguments: [[], ["a\""]] as [[String]])
+    func drafts(stopStrings: [String]) async throws {
+        let constraint = TextConstraint(Self.grammar)
+        let plain = try await Self.written(constraint, temperature: 1, stopStrings: stopStrings)
+        let drafted = try await Self.written(constraint, temperature: 1, stopStrings: stopStrings, drafter: Drafter(fixedRows: 100))
+        #expect(drafted.map(\.text) == plain.map(\.text) && drafted.map(\.end) == plain.map(\.end))
+        #expect(drafted.map(\.tokens) == plain.map(\.tokens))
+        #expect(stopStrings.isEmpty || drafted.allSatisfy { $0.end == .stopString })
     }
 
     @Test("behind an opening the grammar holds each time, and elsewhere nothing does")

@@ -177,10 +177,14 @@ public final class EmbeddedEngine: GenerationEngine {
         return try queue.enter(request, as: RequestQueue.Variant(adapters: mix, stopTokens: stopTokens), weights: weights)
     }
 
-    /// Runs the batch, one token for every sequence at a time; sleeps while there is no request.
-    public func run() async {
+    /// Runs the batch, one step of all sequences at a time; sleeps while there is no request.
+    public func run() async { await run(drafter: Drafter.suiting(model.transformer)) }
+
+    /// The same with this drafter, or without drafts.
+    package func run(drafter: Drafter?) async {
         var scheduler = BatchScheduler(tokenizer: model.tokenizer)
-        let batch = ContinuousBatch(model.transformer, adapter: adapter, rows: limits.rows, capacity: limits.context, cores: cores)
+        let batch = ContinuousBatch(
+            model.transformer, adapter: adapter, rows: limits.rows, capacity: limits.context, cores: cores, drafter: drafter)
         for await _ in queue.wakeups {
             repeat {
                 queue.leave(scheduler.receive(queue.takeNews(), in: batch))

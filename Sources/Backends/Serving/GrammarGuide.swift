@@ -2,7 +2,7 @@ import Autodidact
 import LanguageModel
 
 /// Holds the tokens of a sequence to the constraint of its request.
-struct GrammarGuide: TokenGuide {
+struct GrammarGuide: ForcingGuide {
     /// How far the text has come.
     private struct Course {
         let start: TextGrammar.Position
@@ -57,6 +57,14 @@ struct GrammarGuide: TokenGuide {
         _ = course.take(bytes(of: token))
         return course.opening != nil || course.position?.isFull != true
     }
+
+    var forcedTokens: [TokenID] {
+        guard let text = course.position?.forcedText(limit: Self.longestForcedText), !text.isEmpty else { return [] }
+        // The last token may merge with what follows, as a colon does with a quotation mark.
+        return tokenizer.encode([.content(String(decoding: text, as: UTF8.self))], isContinuation: true).dropLast()
+    }
+
+    private static let longestForcedText = 64
 
     private func bytes(of token: TokenID) -> [UInt8] {
         tokenizer.isSpecial(token)

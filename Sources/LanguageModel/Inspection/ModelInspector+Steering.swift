@@ -77,9 +77,11 @@ private struct SteeredBatch {
             for (slot, source) in zip(active, sources) { draw(slot, from: source.logits, row: source.row, steering) }
             active.removeAll { rows[$0].isFinished }
             if active.isEmpty { break }
-            let logits = passes.advance(
-                active.compactMap { rows[$0].sequence.tokens.last },
-                at: active.map { Int32(prompt(of: $0).count + rows[$0].sequence.tokens.count - 1) }, slots: active, workers: workers)
+            var pass = DecodeRows()
+            for slot in active {
+                pass.append(rows[slot].lastToken, at: prompt(of: slot).count + rows[slot].sequence.tokens.count - 1, slot: slot)
+            }
+            let logits = passes.advance(pass, workers: workers)
             sources = active.indices.map { (logits, $0) }
         }
         return results

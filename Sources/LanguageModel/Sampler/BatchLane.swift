@@ -4,6 +4,7 @@ import Tensors
 struct BatchLane {
     private var passes: CachedPasses
     private let pool: BufferPool
+    private let drafter: Drafter?
     private var freeSlots: [Int]
     private var joining: [Row] = []
     private var active: [Row] = []
@@ -26,11 +27,24 @@ struct BatchLane {
         var guide: (any TokenGuide)?
         /// Its tokens, if they are penalised.
         var penalized: PenalizedTokens?
+        private(set) var hasEnded = false
+        /// Its tokens as the drafter reads them; nil if nothing is drafted.
+        private var text: Drafter.Text?
 
-        init(id: Int, entry: BatchEntry, slot: Int) {
+        init(id: Int, entry: BatchEntry, slot: Int, drafter: Drafter?) {
             (self.id, self.entry, self.slot, scopes, guide) = (id, entry, slot, entry.allScopes, entry.guide)
             prompt = ScopedTokens(entry.prompt[...], scopes: scopes)
             penalized = PenalizedTokens(entry.penalties, prompt: entry.prompt)
+            text = drafter?.text(after: entry.prompt, scopes: scopes, rule: entry.rule)
+        }
+
+        /// The tokens to try after its last one, in a pass of so many sequences.
+        mutating func draft(among sequences: Int) -> [Int32] {
+            guard text != nil else { return [] }
+            let forced = (guide as? any ForcingGuide)?.forcedTokens ?? []
+            // The last token of a sequence never passes through the model.
+            let limit = entry.maximumTokens - tokens.count - 1
+            return text?.draft(forced: forced, limit: limit, among: sequences) ?? []
         }
 
         /// Draws its next token from a row of logits; nil if its constraint allows none.
@@ -54,9 +68,13 @@ struct BatchLane {
 
         /// Takes the next token; without one the text is cut here.
         mutating func take(_ drawn: BatchToken?) -> BatchOutcome {
-            guard let token = drawn?.chosen.token else { return BatchOutcome(id: id, end: .length) }
+            guard let token = drawn?.chosen.token else {
+                hasEnded = true
+                return BatchOutcome(id: id, end: .length)
+            }
             var outcome = BatchOutcome(id: id, drawn: drawn)
             penalized?.append(token)
+            text?.append(token)
             tokens.append(token)
             if entry.stopTokens.contains(token) {
                 outcome.end = .stopToken
@@ -65,13 +83,15 @@ struct BatchLane {
             } else if tokens.count >= entry.maximumTokens {
                 outcome.end = .length
             }
+            hasEnded = outcome.end != nil
             return outcome
         }
     }
 
-    init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, prefixes: PrefixCache) {
+    init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, prefixes: PrefixCache, drafter: Drafter?) {
         let pool = BufferPool()
         self.pool = pool
+        self.drafter = drafter
         passes = CachedPasses(transformer, adapter: adapter, slots: rows, capacity: capacity, prefixes: prefixes, pool: pool)
         freeSlots = Array((0..<rows).reversed())
     }
@@ -84,7 +104,7 @@ struct BatchLane {
     /// Adds a sequence; its prompt is read in the next step.
     mutating func join(_ entry: BatchEntry, id: Int) {
         guard let slot = freeSlots.popLast() else { preconditionFailure("more sequences than free rows") }
-        joining.append(Row(id: id, entry: entry, slot: slot))
+        joining.append(Row(id: id, entry: entry, slot: slot, drafter: drafter))
     }
 
     /// Removes a sequence; returns false if it is not in this lane.
@@ -99,12 +119,11 @@ struct BatchLane {
         return true
     }
 
-    /// Draws one token for every sequence, and reads the prompts of those that have joined.
+    /// Draws at least one token for every sequence, and reads the prompts of those that have joined.
     mutating func step(_ workers: WorkerGroup? = nil) -> [BatchOutcome] {
         var outcomes = decode(workers)
         outcomes += read(workers)
-        // There is an outcome for each active row, in order.
-        for place in outcomes.indices.reversed() where outcomes[place].end != nil { release(active.remove(at: place), workers: workers) }
+        for place in active.indices.reversed() where active[place].hasEnded { release(active.remove(at: place), workers: workers) }
         return outcomes
     }
 
@@ -117,15 +136,33 @@ struct BatchLane {
         guard !active.isEmpty else { return [] }
         // Rows with the same adapters share their products if they are neighbours.
         active.sort { $0.entry.adapters.identity.lexicographicallyPrecedes($1.entry.adapters.identity) }
-        let positions = active.map { Int32($0.entry.prompt.count + $0.tokens.count - 1) }
-        let (tokens, scoped) = (active.compactMap(\.tokens.last), active.count { !$0.scopes.isEmpty })
-        let logits = passes.advance(
-            tokens, at: positions, slots: active.map(\.slot), scoped: scoped, mixes: RowAdapters(active.map(\.entry.adapters)),
-            workers: workers)
-        let drawn = Tape(pool: pool, workers: workers).mapRows(active.count) { [active, pool] in
-            active[$0].draw(from: logits, at: $0, pool: pool)
+        var pass = DecodeRows()
+        var mixes = RowAdapters()
+        var scoped = 0
+        let sequences = active.count
+        for member in active.indices {
+            let draft = active[member].draft(among: sequences)
+            let row = active[member]
+            let last = row.tokens.count - 1
+            let rows = pass.append(row.tokens[last], draft: draft, at: row.entry.prompt.count + last, slot: row.slot)
+            mixes.append(row.entry.adapters, rows: rows.count)
+            if !row.scopes.isEmpty { scoped += rows.count }
         }
-        return drawn.indices.map { active[$0].take(drawn[$0]) }
+        let logits = passes.advance(pass, scoped: scoped, mixes: mixes, workers: workers)
+        var outcomes: [BatchOutcome] = []
+        var drawing = pass.sequences.enumerated().map { (member: $0, row: $1.lowerBound) }
+        while !drawing.isEmpty {
+            let drawn = Tape(pool: pool, workers: workers).mapRows(drawing.count) { [active, drawing, pool] in
+                active[drawing[$0].member].draw(from: logits, at: drawing[$0].row, pool: pool)
+            }
+            drawing = zip(drawing, drawn).compactMap { place, token in
+                let outcome = active[place.member].take(token)
+                outcomes.append(outcome)
+                guard outcome.end == nil, let token, pass.isDrafted(token.chosen.token, after: place.row) else { return nil }
+                return (place.member, place.row + 1)
+            }
+        }
+        return outcomes
     }
 
     private mutating func read(_ workers: WorkerGroup?) -> [BatchOutcome] {

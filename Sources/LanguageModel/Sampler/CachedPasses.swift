@@ -1,6 +1,6 @@
 import Tensors
 
-/// The prefill and decode passes that fill the slots of a KV cache with prompts, and continue them by one token each.
+/// The prefill and decode passes that fill the slots of a KV cache with prompts, and continue them.
 struct CachedPasses {
     /// A prompt, and the slots that get its keys and values.
     struct Prompt {
@@ -69,27 +69,22 @@ struct CachedPasses {
         return transformer.logits(tape, hidden, adapter: adapter, mixes: mixes)
     }
 
-    /// Takes one token for each of some slots, at its position there; returns the next-token logits [n, V].
+    /// Continues some slots; returns the next-token logits [n, V] of all rows.
     ///
     /// - Parameters:
-    ///   - copies: Further slots that hold the same sequence as a row's, and get its key and value too.
-    ///   - scoped: How many of the sequences have a scope.
+    ///   - scoped: How many of the rows have a scope.
     ///   - mixes: The adapters of single rows.
-    mutating func advance(
-        _ tokens: [Int32], at positions: [Int32], slots: [Int], copies: [(row: Int, slot: Int)] = [], scoped: Int = 0,
-        mixes: RowAdapters = RowAdapters(), workers: WorkerGroup?
-    ) -> Tensor {
+    mutating func advance(_ rows: DecodeRows, scoped: Int = 0, mixes: RowAdapters = RowAdapters(), workers: WorkerGroup?) -> Tensor {
         let tape = Tape(pool: pool, workers: workers)
-        let places = copies.map { KVCache.Placement(rows: $0.row..<$0.row + 1, slot: $0.slot, start: Int(positions[$0.row])) }
-        let hidden = transformer.hiddenStates(tape, tokens: tokens, positions: positions, adapter: adapter, mixes: mixes) {
+        let hidden = transformer.hiddenStates(tape, tokens: rows.tokens, positions: rows.positions, adapter: adapter, mixes: mixes) {
             [cache, transformer] layer, queries, keys, values in
-            tape.store(keys: keys, values: values, at: places, in: cache, layer: layer)
+            let window = transformer.architecture.attention(ofBlock: layer).window
+            tape.store(keys: keys, values: values, at: rows.copies, in: cache, layer: layer)
             return tape.cachedAttention(
-                q: queries, k: keys, v: values, cache: cache, layer: layer, slots: slots, positions: positions,
-                window: transformer.architecture.attention(ofBlock: layer).window)
+                q: queries, k: keys, v: values, cache: cache, layer: layer, slots: rows.slots, positions: rows.positions, window: window)
         }
         didPass()
-        prefixes.count(computed: tokens.count - scoped, isScoped: false)
+        prefixes.count(computed: rows.tokens.count - scoped, isScoped: false)
         if scoped > 0 { prefixes.count(computed: scoped, isScoped: true) }
         return transformer.logits(tape, hidden, adapter: adapter, mixes: mixes)
     }

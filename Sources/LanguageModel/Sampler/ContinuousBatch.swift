@@ -21,8 +21,8 @@ public struct ContinuousBatch {
     private final class Lane: Sendable {
         let work: Mutex<BatchLane>
 
-        init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, prefixes: PrefixCache) {
-            work = Mutex(BatchLane(transformer, adapter: adapter, rows: rows, capacity: capacity, prefixes: prefixes))
+        init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, prefixes: PrefixCache, drafter: Drafter?) {
+            work = Mutex(BatchLane(transformer, adapter: adapter, rows: rows, capacity: capacity, prefixes: prefixes, drafter: drafter))
         }
     }
 
@@ -31,9 +31,19 @@ public struct ContinuousBatch {
         self.init(transformer, adapter: adapter, rows: rows, capacity: capacity, cores: cores, isTogether: transformer.sharesWeights)
     }
 
+    /// A batch in which a step may give a sequence several tokens, if there is a drafter.
+    package init(_ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, cores: Cores, drafter: Drafter?) {
+        self.init(
+            transformer, adapter: adapter, rows: rows, capacity: capacity, cores: cores, isTogether: transformer.sharesWeights,
+            drafter: drafter)
+    }
+
     /// A batch whose cores work together or apart, whatever the model's size.
+    ///
+    /// With a drafter, a step has an outcome for each token of a sequence, in their order.
     package init(
-        _ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, cores: Cores, isTogether: Bool
+        _ transformer: Transformer, adapter: LowRankAdapter?, rows: Int, capacity: Int, cores: Cores, isTogether: Bool,
+        drafter: Drafter? = nil
     ) {
         precondition(rows > 0 && (1...transformer.architecture.contextLength).contains(capacity), "\(rows) rows of \(capacity) positions")
         self.capacity = capacity
@@ -43,7 +53,8 @@ public struct ContinuousBatch {
         let count = isTogether ? 1 : min(cores.count, rows)
         prefixes = PrefixCache(transformer, adapter: adapter, bytes: Self.prefixCacheBytes(of: transformer, rows: rows, capacity: capacity))
         lanes = (0..<count).map { [prefixes] lane in
-            Lane(transformer, adapter: adapter, rows: rows / count + (lane < rows % count ? 1 : 0), capacity: capacity, prefixes: prefixes)
+            let own = rows / count + (lane < rows % count ? 1 : 0)
+            return Lane(transformer, adapter: adapter, rows: own, capacity: capacity, prefixes: prefixes, drafter: drafter)
         }
     }
 
@@ -177,6 +188,12 @@ public protocol TokenGuide: Sendable {
     func admits(_ token: Int32) -> Bool
     /// Moves on by a token that may follow and does not end the sequence; false if nothing can follow it.
     mutating func take(_ token: Int32) -> Bool
+}
+
+/// A constraint that can tell what it forces next.
+package protocol ForcingGuide: TokenGuide {
+    /// The usual tokens of the text that must follow; the model may still choose others with the same text.
+    var forcedTokens: [Int32] { get }
 }
 
 extension TokenGuide {

@@ -22,6 +22,8 @@ public final class Sampler: Sendable {
     package let prefixes: PrefixCache
     /// The mix with the model without its adapter; nil if nothing is mixed.
     private let base: GuidedBase?
+    /// Nil if nothing is drafted.
+    private let drafter: Drafter?
     private let pools: [BufferPool]
 
     /// The number of shards if a product's bits depend on its batch.
@@ -29,7 +31,12 @@ public final class Sampler: Sendable {
 
     /// A sampler of a model, or of a model with an adapter.
     public convenience init(_ transformer: Transformer, adapter: LowRankAdapter? = nil, cores: Cores = .all) {
-        self.init(transformer, adapter: adapter, cores: cores, isTogether: transformer.sharesWeights)
+        self.init(transformer, adapter: adapter, cores: cores, drafter: Drafter.suiting(transformer))
+    }
+
+    /// A sampler with this drafter, or without drafts.
+    package convenience init(_ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, drafter: Drafter?) {
+        self.init(transformer, adapter: adapter, cores: cores, isTogether: transformer.sharesWeights, drafter: drafter)
     }
 
     /// A sampler whose cores work together or apart, regardless of the model's size, and whose prefix cache may have another bound.
@@ -37,7 +44,7 @@ public final class Sampler: Sendable {
     /// - Parameter weight: That of the adapter against the model without it (`AdapterGuidance`).
     package init(
         _ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, isTogether: Bool, prefixCacheBytes: Int? = nil,
-        guidance weight: Float = 1
+        guidance weight: Float = 1, drafter: Drafter? = nil
     ) {
         let adapter = weight == 0 ? nil : adapter
         precondition(
@@ -46,6 +53,7 @@ public final class Sampler: Sendable {
         self.adapter = adapter
         self.cores = cores
         self.isTogether = isTogether
+        self.drafter = drafter
         pools = (0..<max(Self.shards, cores.count)).map { _ in BufferPool() }
         let bounds = [false, true].map { prefixCacheBytes ?? Self.prefixCacheBytes(weights: transformer.parameters.count, forEpisodes: $0) }
         prefixes = PrefixCache(transformer, adapter: adapter, bytes: bounds[0], forEpisodes: bounds[1])
@@ -56,7 +64,8 @@ public final class Sampler: Sendable {
 
     /// A sampler of the mix of this model without and with its adapter (`AdapterGuidance`), on the same weights.
     package func guided(weight: Float) -> Sampler {
-        weight == 1 ? self : Sampler(transformer, adapter: adapter, cores: cores, isTogether: isTogether, guidance: weight)
+        weight == 1
+            ? self : Sampler(transformer, adapter: adapter, cores: cores, isTogether: isTogether, guidance: weight, drafter: drafter)
     }
 
     /// The most bytes that the prefix cache takes for a model of so many weights: one for each, but 64 to 512 MiB.
@@ -66,10 +75,13 @@ public final class Sampler: Sendable {
         min(max(weights, 64 << 20), 512 << 20) * (forEpisodes ? 4 : 1)
     }
 
-    /// Frees the prefix cache, for instance before training; after a change of weights the next call does so by itself.
+    /// Frees the prefix cache and forgets earlier answers, for instance before training.
+    ///
+    /// After a change of weights, the next call frees the cache by itself.
     public func clearPrefixCache() {
         prefixes.removeAll()
         base?.prefixes.removeAll()
+        drafter?.forgetAnswers()
     }
 
     /// Continues each request's prompt once for each of its keys, by at most `maximumTokens`, until a stop token is drawn or
@@ -104,7 +116,7 @@ public final class Sampler: Sendable {
             transformer: transformer, adapter: adapter, requests: requests, rule: rule, maximumTokens: maximumTokens,
             capacity: min(transformer.architecture.contextLength, longest + maximumTokens), stopTokens: stopTokens, stopTest: stopTest,
             nextTokens: Self.nextTokens(of: allowed), lastIsGreedy: lastIsGreedy,
-            prefixes: prefixes, base: base, work: WorkBoard.current?.underWay)
+            prefixes: prefixes, base: base, work: WorkBoard.current?.underWay, drafter: drafter)
         prefixes.beginRound(awaiting: requests.map(\.prompt))
         base?.prefixes.beginRound(awaiting: requests.map(\.prompt))
         transformer.prepare(cores: cores, forBackward: false)

@@ -22,9 +22,24 @@ struct SamplingShard {
         var isFinished = false
         /// Its row in the last pass, shared by all samples of its prompt that had drawn the same tokens; nil after the prefill.
         var passRow: Int?
+        /// Its tokens as the drafter reads them; nil if nothing is drafted.
+        var text: Drafter.Text?
+
+        var lastToken: Int32 { sequence.tokens[sequence.tokens.count - 1] }
+
+        /// The tokens to try after its last one, in a pass of so many sequences.
+        mutating func draft(_ job: SamplingJob, among sequences: Int) -> [Int32] {
+            guard text != nil else { return [] }
+            let room = min(job.maximumTokens, job.transformer.architecture.contextLength - job.requests[entry.request].prompt.count)
+            // The last token of a sequence never passes through the model.
+            let limit = room - sequence.tokens.count - 1
+            let forced = job.forcedTokens(after: sequence.tokens)
+            return text?.draft(forced: forced, limit: limit, among: sequences) ?? []
+        }
 
         /// Takes the next token, and ends if it is the last.
         mutating func take(_ drawn: DrawnToken, _ job: SamplingJob) {
+            text?.append(drawn.token)
             sequence.tokens.append(drawn.token)
             sequence.logprobs.append(drawn.logprob)
             sequence.drawnLogprobs.append(drawn.drawnLogprob)
@@ -107,7 +122,8 @@ struct SamplingShard {
             }
             prompts[prompts.count - 1].slots.append(slot)
             places.append(prompts.count - 1)
-            rows.append(Row(entry: entry, slot: slot))
+            let text = job.drafter?.text(after: job.requests[entry.request].prompt, rule: job.rule(of: entry))
+            rows.append(Row(entry: entry, slot: slot, text: text))
         }
         var sources = passes.prefill(prompts, workers: workers).map { (logits: $0.logits, row: $0.row) }
         let basePrefills = basePasses?.prefill(prompts, workers: workers)
@@ -120,43 +136,55 @@ struct SamplingShard {
             }
         }
         active += rows
-        draw(active.indices.suffix(rows.count), from: places.map { sources[$0] })
+        draw(Array(active.indices.suffix(rows.count)), from: places.map { sources[$0] })
     }
 
-    /// Continues every active row by one token; samples that are equal so far pass through the model as one.
+    /// Continues every active row by one token, and by as much of its draft as turns out right.
     private mutating func decode() {
-        var passRows = [History: Int](minimumCapacity: active.count)
-        var (tokens, positions, slots, copies) = ([Int32](), [Int32](), [Int](), [(row: Int, slot: Int)]())
-        for member in active.indices {
-            let row = active[member], last = row.sequence.tokens.count - 1
-            let history = History(request: row.entry.request, passRow: row.passRow, token: row.sequence.tokens[last])
-            if let known = passRows[history] {
-                active[member].passRow = known
-                copies.append((known, row.slot))
-                continue
-            }
-            (passRows[history], active[member].passRow) = (tokens.count, tokens.count)
-            tokens.append(history.token)
-            positions.append(Int32(job.requests[history.request].prompt.count + last))
-            slots.append(row.slot)
-        }
-        var logits = passes.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
-        let baseLogits = basePasses?.advance(tokens, at: positions, slots: slots, copies: copies, workers: workers)
+        let pass = nextPass()
+        var logits = passes.advance(pass, workers: workers)
+        let baseLogits = basePasses?.advance(pass, workers: workers)
         guard !Cancellation.isCancelled else { return }
         if let baseLogits, let guidance = job.base?.guidance {
             logits = guidance.logits(base: baseLogits, adapted: logits, on: Tape(pool: pool, workers: workers))
         }
-        draw(active.indices, from: active.compactMap(\.passRow).map { (logits, $0) })
+        var drawing = active.indices.compactMap { member in active[member].passRow.map { (member: member, row: $0) } }
+        while !drawing.isEmpty {
+            for (member, row) in drawing { active[member].passRow = row }
+            draw(drawing.map(\.member), from: drawing.map { (logits, $0.row) })
+            drawing = drawing.filter { !active[$0.member].isFinished && pass.isDrafted(active[$0.member].lastToken, after: $0.row) }
+                .map { ($0.member, $0.row + 1) }
+        }
+    }
+
+    /// Gives each active row its first row of the next pass; samples that are equal so far pass through the model as one.
+    private mutating func nextPass() -> DecodeRows {
+        let histories = active.map { History(request: $0.entry.request, passRow: $0.passRow, token: $0.lastToken) }
+        let distinct = job.drafter == nil ? active.count : Set(histories).count
+        var known = [History: Range<Int>](minimumCapacity: active.count)
+        var pass = DecodeRows()
+        for (member, history) in histories.enumerated() {
+            let row = active[member]
+            if let rows = known[history] {
+                pass.copy(rows, to: row.slot)
+            } else {
+                let position = job.requests[history.request].prompt.count + row.sequence.tokens.count - 1
+                let draft = active[member].draft(job, among: distinct)
+                known[history] = pass.append(history.token, draft: draft, at: position, slot: row.slot)
+            }
+            active[member].passRow = known[history]?.lowerBound
+        }
+        return pass
     }
 
     /// Draws the next tokens of some active rows, each from a row of logits.
-    private mutating func draw(_ members: Range<Int>, from sources: [(logits: Tensor, row: Int)]) {
+    private mutating func draw(_ members: [Int], from sources: [(logits: Tensor, row: Int)]) {
         let draws = zip(members, sources).map { member, source in
-            let (entry, tokens) = (active[member].entry, active[member].sequence.tokens), keys = job.requests[entry.request].keys
-            let isGreedy = job.lastIsGreedy && entry.member == keys.count - 1
+            let entry = active[member].entry
+            let tokens = active[member].sequence.tokens
             return TokenDraw(
-                from: source.logits, row: source.row, rule: isGreedy ? DrawRule(temperature: 0, topK: 0, topP: 1) : job.rule,
-                key: keys[entry.member], counter: tokens.count, allowed: job.nextTokens.isEmpty ? nil : job.nextTokens[tokens])
+                from: source.logits, row: source.row, rule: job.rule(of: entry), key: job.requests[entry.request].keys[entry.member],
+                counter: tokens.count, allowed: job.nextTokens.isEmpty ? nil : job.nextTokens[tokens])
         }
         let tokens = Tape(pool: pool, workers: workers).mapRows(draws.count) { [pool] in draws[$0].token(pool: pool) }
         for (member, token) in zip(members, tokens) { active[member].take(token, job) }
@@ -189,6 +217,20 @@ struct SamplingJob: Sendable {
     let base: GuidedBase?
     /// Counts each continuation as a unit, by its tokens; nil if progress is not reported.
     let work: LongWork?
+    /// Nil if nothing is drafted.
+    var drafter: Drafter?
+
+    /// The rule by which the tokens of a continuation are drawn.
+    func rule(of entry: ContinuationQueue.Entry) -> DrawRule {
+        lastIsGreedy && entry.member == requests[entry.request].keys.count - 1 ? DrawRule(temperature: 0, topK: 0, topP: 1) : rule
+    }
+
+    /// The tokens that must follow a prefix of an allowed continuation, except one that ends it.
+    func forcedTokens(after prefix: [Int32]) -> [Int32] {
+        var tokens = prefix
+        while let next = nextTokens[tokens], next.count == 1, nextTokens[tokens + next] != nil { tokens += next }
+        return Array(tokens.dropFirst(prefix.count))
+    }
 
     /// The most positions that a sequence takes in all KV caches together.
     var cachedPositions: Int { base == nil ? capacity : 2 * capacity }

@@ -2,7 +2,7 @@ import CKernels
 
 extension Tape {
     /// Attention of one new position for each row: row `r` continues slot `slots[r]` at position `positions[r]`, to which its key and
-    /// value are added first.
+    /// value are added first. Neighbouring rows may continue one slot by consecutive positions.
     ///
     /// Gives the same result as `attention` for that row, by the same kernel. Workers share rows, key heads, or query heads if these are
     /// too few; sharing the positions of a head would change its sums. Not differentiable.
@@ -16,12 +16,14 @@ extension Tape {
         let y = make([q.rows, q.width], requiresGradient: false)
         let (D, keyHeads, isHalf) = (cache.layout.headWidth, cache.layout.keyHeads, cache.layout.isHalf)
         let group = q.width / k.width, cores = coreCount, longest = Int(positions.max() ?? 0) + 1, pool = pool
-        if !isHalf && longest <= window ?? .max && (cores == 1 || slots.count >= 2 * cores) {
+        let hasRuns = zip(slots, slots.dropFirst()).contains(where: ==)
+        if !isHalf && !hasRuns && longest <= window ?? .max && (cores == 1 || slots.count >= 2 * cores) {
             attendByRows(q, k, v, cache: cache, layer: layer, slots: slots, positions: positions, longest: longest, into: y)
             return y
         }
         let parts = slots.count * keyHeads < cores ? group : 1, members = group / parts
-        if parts > 1 {
+        let storesFirst = parts > 1 || hasRuns
+        if storesFirst {
             let places = slots.indices.map { KVCache.Placement(rows: $0..<$0 + 1, slot: slots[$0], start: Int(positions[$0])) }
             store(keys: k, values: v, at: places, in: cache, layer: layer)
         }
@@ -29,14 +31,22 @@ extension Tape {
             let scratch = AttentionScratch(positions: longest, headWidth: D, hasHead: isHalf, pool: pool)
             let (queries, keys, values) = (StridedRows(q.allColumns), StridedRows(k.allColumns), StridedRows(v))
             let outputs = StridedRows(y.allColumns)
+            // The positions that the scratch head holds, which serve all rows of a run.
+            var widened: (slot: Int, keyHead: Int, start: Int)?
             for item in items {
-                let (row, keyHead, column) = (item / parts / keyHeads, item / parts % keyHeads, item % (parts * keyHeads) * members * D)
+                let row = item / parts % slots.count
+                let keyHead = item / parts / slots.count
+                let column = (keyHead * parts + item % parts) * members * D
                 let position = Int(positions[row]), whole = cache.head(keyHead, layer: layer, slot: slots[row])
-                if parts == 1 { whole.store(row..<row + 1, of: keys, values, head: keyHead, at: position) }
+                if !storesFirst { whole.store(row..<row + 1, of: keys, values, head: keyHead, at: position) }
                 // Panels before the window are not read.
                 let skipped = max(0, position + 1 - (window ?? .max)) / KVCache.panel * KVCache.panel
                 let (seen, n) = (whole.dropFirst(skipped), position + 1 - skipped)
-                if isHalf { scratch.head.copy(n, from: seen) }
+                if isHalf && widened.map({ $0 == (slots[row], keyHead, skipped) }) != true {
+                    let laterRows = slots[(row + 1)...].prefix { $0 == slots[row] }.count
+                    scratch.head.copy(n + laterRows, from: seen)
+                    widened = (slots[row], keyHead, skipped)
+                }
                 scratch.attend(
                     queries.starting(row: row, column: column, stride: D), rows: members, over: isHalf ? scratch.head : seen, n: n, step: 0,
                     window: window, into: outputs.starting(row: row, column: column, stride: D))

@@ -46,6 +46,22 @@ struct TextGrammarTests {
         #expect(!grammar.writes("a") && grammar.writes(String(repeating: "a", count: 10_000)))
     }
 
+    @Test("text is forced until the alternatives part, a class of bytes begins, or the text could end")
+    func forcedText() {
+        func forced(limit: Int = 20, _ rest: (inout TextGrammar) -> TextGrammar.Rule) -> String {
+            var grammar = TextGrammar()
+            let opening = grammar.add("{")
+            let rule = rest(&grammar)
+            let part = grammar.add(rule)
+            grammar.whole = grammar.add(.sequence([opening, part]))
+            return String(decoding: TextGrammar.Position(in: grammar).forcedText(limit: limit), as: UTF8.self)
+        }
+        #expect(forced { .choice([$0.add("name"), $0.add("nation")]) } == "{na")
+        #expect(forced { .choice([$0.add("a"), $0.add(.byte([0x61...0x7A]))]) } == "{")
+        #expect(forced { .repetition($0.add("ab"), 1...3) } == "{ab")
+        #expect(forced(limit: 3) { .repetition($0.add("ab"), 5...5) } == "{ab")
+    }
+
     @Test("a part that is only itself writes nothing, and does not hang")
     func circle() {
         var grammar = TextGrammar()

@@ -20,10 +20,11 @@ struct ContinuousBatchTests {
 
     /// Runs sequences through a batch; `joinsAt` says before which step each of them comes.
     private static func run(
-        _ entries: [BatchEntry], rows: Int, cores: Int, isTogether: Bool = false, joinsAt: (Int) -> Int = { _ in 0 }
+        _ entries: [BatchEntry], rows: Int, cores: Int, isTogether: Bool = false, drafter: Drafter? = nil,
+        joinsAt: (Int) -> Int = { _ in 0 }
     ) -> [SampledTokens] {
         let batch = ContinuousBatch(
-            ToyTransformer.make(), adapter: nil, rows: rows, capacity: 64, cores: Cores(cores), isTogether: isTogether)
+            ToyTransformer.make(), adapter: nil, rows: rows, capacity: 64, cores: Cores(cores), isTogether: isTogether, drafter: drafter)
         var results = entries.map { _ in SampledTokens() }
         var waiting = Array(entries.indices)
         var step = 0
@@ -73,6 +74,17 @@ struct ContinuousBatchTests {
             let alone = sampler.sample([request], rule: entry.rule, maximumTokens: entry.maximumTokens, stopTokens: entry.stopTokens)[0][0]
             #expect(result.tokens == alone.tokens && result.logprobs.isIdentical(to: alone.logprobs) && result.end == alone.end)
         }
+    }
+
+    @Test("drafts change no token, logprob or alternative, also with penalties", .enabled(if: MatrixProduct.usesKernels))
+    func drafts() {
+        let entries = (Self.entries + Self.entries).enumerated().map { index, entry in
+            BatchEntry(
+                prompt: entry.prompt, key: entry.key, rule: entry.rule, maximumTokens: entry.maximumTokens, stopTokens: entry.stopTokens,
+                alternatives: 2, penalties: index % 3 == 0 ? TokenPenalties(frequency: 0.5) : .none)
+        }
+        let drafted = Self.run(entries, rows: 5, cores: 2, isTogether: true, drafter: Drafter(fixedRows: 100)) { $0 }
+        #expect(drafted == Self.run(entries, rows: 5, cores: 1))
     }
 
     @Test("when a sequence joins changes nothing of it", .enabled(if: MatrixProduct.usesKernels))

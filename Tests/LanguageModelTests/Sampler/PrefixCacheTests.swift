@@ -125,7 +125,9 @@ struct PrefixCacheTests {
         cancellation.heeded {
             _ = passes.prefill([.init(key: ScopedTokens(prompt[...]), slots: [0])], workers: nil)
             cancellation.cancel()
-            _ = passes.advance([2], at: [40], slots: [0], workers: nil)
+            var rows = DecodeRows()
+            rows.append(2, at: 40, slot: 0)
+            _ = passes.advance(rows, workers: nil)
         }
         passes.keep(prompt, sampled: [2, 3], slot: 0, workers: nil)
         #expect(prefixes.prefix(of: ScopedTokens((prompt + [2, 3])[...])).count == (inPrefill ? 0 : 32))

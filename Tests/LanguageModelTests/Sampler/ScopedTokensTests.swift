@@ -104,7 +104,9 @@ struct ScopedTokensTests {
             let key = ScopedTokens(([Int32(number)] + ToyTransformer.tokens(64, SeedTree(root: 1)))[...], scopes: scopes)
             prefixes.beginRound()
             _ = passes.prefill([.init(key: key, slots: [0])], workers: nil)
-            for _ in 0..<8 { _ = passes.advance([1], at: [65], slots: [0], scoped: scopes.count, workers: nil) }
+            var rows = DecodeRows()
+            rows.append(1, at: 65, slot: 0)
+            for _ in 0..<8 { _ = passes.advance(rows, scoped: scopes.count, workers: nil) }
             return prefixes.prefix(of: key).count == 64
         }
         #expect(isKept(0) && !isKept(1))
