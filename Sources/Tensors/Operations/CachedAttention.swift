@@ -2,7 +2,9 @@ import CKernels
 
 extension Tape {
     /// Attention of one new position for each row: row `r` continues slot `slots[r]` at position `positions[r]`, to which its key and
-    /// value are added first. Neighbouring rows may continue one slot by consecutive positions.
+    /// value are added first.
+    ///
+    /// Neighbouring rows may continue one slot by consecutive positions.
     ///
     /// Gives the same result as `attention` for that row, by the same kernel. Workers share rows, key heads, or query heads if these are
     /// too few; sharing the positions of a head would change its sums. Not differentiable.
