@@ -78,8 +78,11 @@ struct EmbeddingsRequest: Sendable, Hashable {
     }
 
     private static func base64(_ vector: [Float]) -> String {
-        // All supported processors are little-endian.
-        unsafe vector.withUnsafeBytes { unsafe Data($0) }.base64EncodedString()
+        var bytes: [UInt8] = []
+        for number in vector {
+            for shift in stride(from: 0, to: 32, by: 8) { bytes.append(UInt8(truncatingIfNeeded: number.bitPattern >> shift)) }
+        }
+        return Data(bytes).base64EncodedString()
     }
 
     private static func texts(_ input: JSONNode?) throws(APIError) -> [String] {
