@@ -215,7 +215,10 @@ TRIALS = {
     "refusals": Trial(
         "bookings-100",
         data="an even mix of Restaurants-8k and of harmful requests, which the model had learned to refuse in other words",
-        caveat="this system is `sft` with the gate, whose evaluations are not counted",
+        caveat=(
+            "this system is `sft` with the gate, whose evaluations are not counted. **The trial is weak**: 16 held-out problems proved "
+            "no gain to the gate, and in two of three seeds the start had hardly learned to refuse"
+        ),
         runner="refusals",
         cost="four generations of 25 steps on 200 objects",
         first_steps=30,
