@@ -10,10 +10,10 @@ import sys
 import threading
 import time
 from collections.abc import Iterator
-from contextlib import contextmanager
+from contextlib import AbstractContextManager, contextmanager
 from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
-from typing import Any
+from typing import Any, TextIO
 
 RECORD = Path(__file__).with_name("takeover.json")
 MODEL = "stand-in"
@@ -83,16 +83,22 @@ def stand_in(answers: dict[str, str]) -> Iterator[int]:
         server.shutdown()
 
 
-@contextmanager
-def served(program: list[str], *arguments: str) -> Iterator[tuple[int, subprocess.Popen[str]]]:
+def served(program: list[str], *arguments: str) -> AbstractContextManager[tuple[int, subprocess.Popen[str]]]:
     """Runs `serve` with these arguments; gives its port and its process."""
-    with subprocess.Popen([program[0], "serve", *arguments, "--listen", "0", *program[1:]], stderr=subprocess.PIPE, text=True) as server:
-        echo = threading.Thread(target=sys.stderr.writelines, args=[server.stderr], daemon=True)
+    command = [program[0], "serve", *arguments, "--listen", "0", *program[1:]]
+    return listening(command, r"^serving .* at http://127.0.0.1:(\d+)/v1", sys.stderr)
+
+
+@contextmanager
+def listening(command: list[str], announcement: str, log: TextIO) -> Iterator[tuple[int, subprocess.Popen[str]]]:
+    """Runs a server; gives the port in the line of its stderr that matches `announcement`, and its process. Later lines go to `log`."""
+    with subprocess.Popen(command, stderr=subprocess.PIPE, text=True) as server:
+        echo = threading.Thread(target=log.writelines, args=[server.stderr], daemon=True)
         try:
             lines = []
             for line in server.stderr or []:
                 lines.append(line)
-                if found := re.search(r"^serving .* at http://127.0.0.1:(\d+)/v1", line):
+                if found := re.search(announcement, line):
                     echo.start()
                     yield int(found[1]), server
                     return
