@@ -5,7 +5,7 @@ import TaskLibrary
 import Tensors
 import Texts
 
-/// Estimates of the seconds that one row takes, from a timed forward pass over a few of them.
+/// Estimates of the seconds that one row takes, from timed forward passes over a few of them.
 struct RowCosts: Sendable, Hashable {
     /// One step of training, forward and backward.
     var training: Double
@@ -103,13 +103,23 @@ struct RowCosts: Sendable, Hashable {
         // The first pass also brings the weights into memory, so it is not timed.
         _ = try await policy.logprobs(of: [ScoredSequence(context: Array(first.context.prefix(4)), targets: Array(first.targets.prefix(1)))]
         )
-        let start = clock.monotonic()
         // Without the shared prefix, which later passes compute only once for many rows.
-        _ = try await policy.logprobs(
-            of: sequences.map { ScoredSequence(context: Array($0.context[min(shared, $0.context.count - 1)...]), targets: $0.targets) })
-        let perToken = max(1e-7, (clock.monotonic() - start) / .seconds(1)) / max(1, tokens(sequences))
+        let timed = sequences.map { ScoredSequence(context: Array($0.context[min(shared, $0.context.count - 1)...]), targets: $0.targets) }
+        let seconds = try await Self.usualSeconds(by: clock) { _ = try await policy.logprobs(of: timed) }
+        let perToken = max(1e-7, seconds) / max(1, tokens(sequences))
         let responses = Double(all.reduce(0) { $0 + $1.targets.count }) / Double(all.count), whole = tokens(all) / Double(all.count)
         self.init(
             forward: perToken * whole, promptTokens: whole - responses, responseTokens: responses, limit: limit, space: space)
+    }
+
+    /// The median seconds of three runs of some work: the whole plan rests on them, and a busy machine can stall a single one.
+    static func usualSeconds(by clock: any WorldClock, of work: () async throws -> Void) async rethrows -> Double {
+        var seconds: [Double] = []
+        for _ in 0..<3 {
+            let watch = Stopwatch(clock: clock)
+            try await work()
+            seconds.append(watch.seconds)
+        }
+        return seconds.sorted()[1]
     }
 }
