@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from .arms import ARMS
-from .jobs import Row, executable, read_rows, responses_in, write_rows
+from .jobs import STAGE, Row, executable, read_rows, responses_in, write_rows
 from .measurement import machine, saved_output
 from .record import Entry, Record, digest
 from .scoring import Statistics, statistics
@@ -19,9 +19,6 @@ from .trials import TRIAL_SETTINGS, TRIALS, VALIDATION_SHARE, split_variant
 
 START = "start"
 ACCURACY = "accuracy"
-# The training of a stage of `improve`, without a clock or a gate.
-STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
-retention.tasks= evaluation.problems=16 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1""".split()
 VARIANTS_AT_ONCE = 3
 # The cheapest contestant that any task admits, for a variant that would be compared alone.
 FILLER = "sft:generations=1,steps=1"

@@ -16,6 +16,9 @@ Kind = Literal["labels", "sets", "scores", "fields", "entities", "passages", "te
 Answerer = Callable[[list[Row]], list[str]]
 
 VALIDATION_SHARE = 0.15
+# The training of a stage of `improve`, without a clock or a gate.
+STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
+retention.tasks= evaluation.problems=16 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1""".split()
 # Spaces, and punctuation that is not between two digits.
 IGNORED = re.compile(r"""\s|(?<!\d)[.,;:!?"'`]|[.,;:!?"'`](?!\d)""")
 

@@ -7,8 +7,8 @@ import time
 from collections.abc import Callable
 
 from .arms import GIVEN
-from .draws import ACCURACY, STAGE, Draw
-from .jobs import Row, read_rows, write_rows
+from .draws import ACCURACY, Draw
+from .jobs import STAGE, Row, read_rows, write_rows
 from .scoring import Statistics, parsed, value
 from .trials import split_variant
 
