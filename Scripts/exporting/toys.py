@@ -20,6 +20,14 @@ INST = (
 )
 SPLIT = r"(?i:'s|'t|'re|'ve|'m|'ll|'d)|[^\r\n\p{L}\p{N}]?\p{L}+|\p{N}%s| ?[^\s\p{L}\p{N}]+[\r\n]*|\s*[\r\n]+|\s+(?!\S)|\s+"
 LLAMA3 = {"rope_type": "llama3", "factor": 8.0, "low_freq_factor": 1.0, "high_freq_factor": 4.0, "original_max_position_embeddings": 32}
+QWEN35 = {
+    "head_dim": 32,
+    "full_attention_interval": 2,
+    "linear_num_key_heads": 2,
+    "linear_num_value_heads": 4,
+    "linear_key_head_dim": 32,
+    "linear_value_head_dim": 32,
+}
 
 
 @dataclass
@@ -43,6 +51,7 @@ TOYS = {
     "gemma3": Toy("gemma3_text", "replace", CHATML, {"head_dim": 32, "sliding_window": 8, "sliding_window_pattern": 2}),
     "smollm3": Toy("smollm3", "digits", CHATML, {"num_hidden_layers": 4}, ["--conversation", "plain"]),
     "olmo2": Toy("olmo2", "dbrx", CHATML, {"tie_word_embeddings": True}),
+    "qwen35": Toy("qwen3_5_text", "qwen35", CHATML, QWEN35, ["--conversation", "template-no-think"]),
 }
 
 
@@ -69,6 +78,10 @@ def tokenizer(kind: str) -> Any:
         steps = [t.pre_tokenizers.Digits(individual_digits=True)] if kind == "digits" else []
         if kind in ("qwen2", "llama3", "dbrx"):
             steps = [t.pre_tokenizers.Split(t.Regex(SPLIT % ("" if kind == "qwen2" else "{1,3}")), "isolated")]
+        if kind == "qwen35":
+            # Marks belong to letters.
+            pattern = (SPLIT % "").replace(r"\p{L}+", r"[\p{L}\p{M}]+").replace(r"[^\s\p{L}", r"[^\s\p{L}\p{M}")
+            steps = [t.pre_tokenizers.Split(t.Regex(pattern), "isolated")]
         level = t.pre_tokenizers.ByteLevel(add_prefix_space=False, use_regex=kind in ("gpt2", "digits"))
         made.pre_tokenizer, made.decoder = t.pre_tokenizers.Sequence(steps + [level]), t.decoders.ByteLevel()
         trainer = t.trainers.BpeTrainer(vocab_size=330, special_tokens=special, initial_alphabet=level.alphabet(), show_progress=False)

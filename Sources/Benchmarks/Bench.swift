@@ -51,7 +51,8 @@ struct Bench {
 
     /// An adapter of the usual size, of all linear layers of the blocks.
     func adapter() -> LowRankAdapter {
-        let adapter = LowRankAdapter(model.directory.transformer.architecture, AdapterConfiguration(rank: 8, alpha: 16))
+        let configuration = AdapterConfiguration(rank: 8, alpha: 16, targets: AdapterTarget.allOfBlocks)
+        let adapter = LowRankAdapter(model.directory.transformer.architecture, configuration)
         adapter.initialize(key("adapter"))
         return adapter
     }
@@ -114,7 +115,7 @@ struct Bench {
         let operations = model.sizes.productOperations + model.sizes.attentionOperations(positions: context)
         // A step reads all matrices once for its rows (those of all cores if they share a batch), and each row's KV cache.
         let steps = model.isLarge ? min(together, sequences) : rows
-        let held = model.matrixBytes + Double(steps) * model.cacheBytes * context
+        let held = model.matrixBytes + Double(steps) * model.cacheBytes(positions: context)
         let read = Roofline.bandwidth(held / Double(model.isLarge ? cores.count : 1), cores: cores) / (held / Double(steps))
         return line(
             "sample_tokens_per_s", batch: sequences, length: prompt + new, value: Double(sequences * new) / (times.min() ?? 1),

@@ -67,8 +67,12 @@ struct BenchModel: Sendable {
         }
     }
 
-    /// Bytes of keys and values that one position takes.
-    var cacheBytes: Double { Double(directory.transformer.cacheBytes(ofRow: KVCache.panel) / KVCache.panel) }
+    /// The bytes of a sequence's keys, values and recurrent states.
+    func cacheBytes(positions: Double) -> Double {
+        let states = directory.transformer.cacheBytes(ofRow: 0)
+        let panel = directory.transformer.cacheBytes(ofRow: KVCache.panel) - states
+        return Double(states) + Double(panel / KVCache.panel) * positions
+    }
 
     /// Random token sequences.
     func sequences(_ count: Int, length: Int, key: SeedTree) -> [[Int32]] {

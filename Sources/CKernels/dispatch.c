@@ -77,6 +77,31 @@ void ck_rotate_backward(long rows, long heads, long width, const int32_t *positi
     chosen->rotate_backward(rows, heads, width, positions, cosines, sines, dy, dy_stride, dx, dx_stride);
 }
 
+void ck_convolve(ck_convolution c, const long *path, long first, long count, const float *history, float *y) {
+    chosen->convolve(c, path, first, count, history, y);
+}
+
+void ck_convolution_history(ck_convolution c, const long *path, long count, const float *history, float *next) {
+    chosen->convolution_history(c, path, count, history, next);
+}
+
+void ck_convolve_backward(ck_convolution c, const long *path, long first, long count, const float *dy, float *dx, float *dweights) {
+    chosen->convolve_backward(c, path, first, count, dy, dx, dweights);
+}
+
+long ck_delta_state_size(long key_width, long value_width) { return key_width * ((value_width + 15) / 16 * 16); }
+
+void ck_delta_rule(ck_delta_head head, const long *path, long first, long count, float *state, float *y, long y_stride) {
+    chosen->delta_rule(head, path, first, count, state, y, y_stride);
+}
+
+long ck_delta_scratch(long key_width, long count) { return 16 * key_width * (DELTA_CHUNK + 3 + count / DELTA_CHUNK); }
+
+void ck_delta_rule_backward(ck_delta_head head, ck_delta_head gradients, const long *path, long first, long count, const float *dy,
+                            long y_stride, float *scratch) {
+    chosen->delta_rule_backward(head, gradients, path, first, count, dy, y_stride, scratch);
+}
+
 void ck_rmsnorm(long rows, long width, const float *x, const float *gain, float epsilon, float *y, float *inverse_rms) {
     chosen->rmsnorm(rows, width, x, gain, epsilon, y, inverse_rms);
 }

@@ -48,7 +48,15 @@ typedef struct {
     void (*round_to_half)(long, const float *, float *);
     void (*rotate)(long, long, long, const float *, long, const int32_t *, const float *, const float *, float *, long);
     void (*rotate_backward)(long, long, long, const int32_t *, const float *, const float *, const float *, long, float *, long);
+    void (*convolve)(ck_convolution, const long *, long, long, const float *, float *);
+    void (*convolution_history)(ck_convolution, const long *, long, const float *, float *);
+    void (*convolve_backward)(ck_convolution, const long *, long, long, const float *, float *, float *);
+    void (*delta_rule)(ck_delta_head, const long *, long, long, float *, float *, long);
+    void (*delta_rule_backward)(ck_delta_head, ck_delta_head, const long *, long, long, const float *, long, float *);
 } ck_table;
+
+// The positions whose states the delta rule's backward pass holds at once.
+enum { DELTA_CHUNK = 16 };
 
 // The products in fewer than 32 bits.
 typedef struct {

@@ -129,7 +129,7 @@ public final class Tape {
     /// The destination of contributions to dLoss/dtensor.
     ///
     /// `isFresh` means that the memory holds nothing yet and must be set, not added to.
-    struct GradientSlot {
+    struct GradientSlot: Sendable {
         let storage: Storage
         let offset: Int
         let count: Int

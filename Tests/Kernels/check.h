@@ -65,4 +65,5 @@ void print_digests(void);
 void check_products(void);
 void check_rows(void);
 void check_attention(void);
+void check_recurrence(void);
 void check_numbers(void);

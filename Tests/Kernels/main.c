@@ -79,6 +79,7 @@ int main(int count, char **arguments) {
     check_products();
     check_rows();
     check_attention();
+    check_recurrence();
     check_numbers();
     end_case();
     print_digests();

@@ -1,8 +1,8 @@
-"""LoRA adapters: PEFT's on a tiny Qwen3 and a tiny GPT-2, against Autodidact's, both ways.
+"""LoRA adapters: PEFT's on a tiny Qwen3, GPT-2 and Qwen3.5, against Autodidact's, both ways.
 
 usage: adapters.py make OUT | check OUT | fixture FOLDER
 
-make writes OUT/adapters: base, untied and gpt2 (checkpoints), CASE (a PEFT directory each) and CASE.safetensors (tokens, logprobs of every token at
+make writes OUT/adapters: base, untied, gpt2 and qwen35 (checkpoints), CASE (a PEFT directory each) and CASE.safetensors (tokens, logprobs of every token at
 every position, gradients of the mean loss). check holds against PEFT what Autodidact wrote under OUT/adapters/saved: CASE (a PEFT
 directory) with CASE.safetensors (its logprobs), and merged (a checkpoint) with merged.safetensors. fixture writes the small files that
 are committed.
@@ -17,7 +17,7 @@ os.environ["HF_HUB_OFFLINE"] = "1"
 import torch
 from peft import LoraConfig, PeftModel, get_peft_model
 from safetensors.torch import load_file, save_file
-from transformers import GPT2Config, GPT2LMHeadModel, Qwen3Config, Qwen3ForCausalLM
+from transformers import GPT2Config, GPT2LMHeadModel, Qwen3_5ForCausalLM, Qwen3_5TextConfig, Qwen3Config, Qwen3ForCausalLM
 
 VOCABULARY = 32
 TOLERANCE = 1e-3
@@ -29,15 +29,21 @@ CASES = {
     "untied-head": dict(r=4, lora_alpha=6, target_modules=["q_proj", "lm_head"]),
     "gpt2-all": dict(r=4, lora_alpha=6, target_modules="all-linear", fan_in_fan_out=True),
     "gpt2-projections": dict(r=2, lora_alpha=6, target_modules=["c_attn", "c_proj"], fan_in_fan_out=True),
+    "qwen35-all": dict(r=4, lora_alpha=6, target_modules="all-linear"),
+    "qwen35-usual": dict(r=2, lora_alpha=6, target_modules=["q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj"]),
 }
 
 
-def base(name: str = "") -> Qwen3ForCausalLM | GPT2LMHeadModel:
-    """The model that a case adapts: with a head of its own, or a GPT-2, where the case's name says so."""
+def base(name: str = "") -> Qwen3ForCausalLM | GPT2LMHeadModel | Qwen3_5ForCausalLM:
+    """The model that a case adapts: with a head of its own, a GPT-2 or a Qwen3.5, where the case's name says so."""
     torch.manual_seed(1)
     if name.startswith("gpt2"):
         return randomised(GPT2LMHeadModel(GPT2Config(
             vocab_size=VOCABULARY, n_embd=16, n_layer=2, n_head=4, n_positions=64, bos_token_id=0, eos_token_id=0, pad_token_id=0)))
+    if name.startswith("qwen35"):
+        return randomised(Qwen3_5ForCausalLM(Qwen3_5TextConfig(
+            vocab_size=VOCABULARY, hidden_size=16, intermediate_size=24, num_hidden_layers=4, num_attention_heads=4, num_key_value_heads=2,
+            head_dim=8, linear_num_key_heads=2, linear_num_value_heads=4, linear_key_head_dim=8, linear_value_head_dim=8)))
     config = Qwen3Config(
         vocab_size=VOCABULARY, hidden_size=16, intermediate_size=24, num_hidden_layers=2, num_attention_heads=4,
         num_key_value_heads=2, head_dim=8, max_position_embeddings=64, tie_word_embeddings=not name.startswith("untied"), bos_token_id=None,
@@ -96,7 +102,7 @@ def make_case(folder: Path, name: str) -> None:
 def make(folder: Path, cases) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     base().save_pretrained(folder / "base")
-    for kind in ("untied", "gpt2"):
+    for kind in ("untied", "gpt2", "qwen35"):
         if any(name.startswith(kind) for name in cases):
             base(kind).save_pretrained(folder / kind)
     for name in cases:

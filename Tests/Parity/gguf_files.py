@@ -25,6 +25,7 @@ from transformers import (
     LlamaConfig,
     Olmo2Config,
     Qwen2Config,
+    Qwen3_5TextConfig,
     Qwen3Config,
     SmolLM3Config,
 )
@@ -44,6 +45,7 @@ ARCHITECTURES = {
     "gemma3": (Gemma3TextConfig, dict(num_hidden_layers=7, head_dim=16, sliding_window=9, query_pre_attn_scalar=16), "F16"),
     "smollm3": (SmolLM3Config, dict(num_hidden_layers=5), "Q4_1"),
     "olmo2": (Olmo2Config, dict(), "Q4_0"),
+    "qwen35": (Qwen3_5TextConfig, models.QWEN35, "Q8_0"),
 }
 
 
@@ -109,6 +111,19 @@ def interleaved(tensor, heads):
     return tensor.reshape(heads, 2, -1, *tensor.shape[1:]).transpose(1, 2).reshape(tensor.shape)
 
 
+def regrouped(tensor, path, config, groups):
+    """The value heads of linear attention transposed: in a file, the first of each key head come first."""
+    width, keys = config.linear_value_head_dim, 2 * config.linear_num_key_heads * config.linear_key_head_dim
+    # The axis, the first index and the width of the heads.
+    axis, first, width = dict(
+        in_proj_qkv=(0, keys, width), conv1d=(0, keys, width), in_proj_z=(0, 0, width), out_proj=(1, 0, width), norm=(0, width, 1)
+    ).get(path.split(".")[-2], (0, 0, 1))
+    order = torch.arange(tensor.shape[axis])
+    if first < len(order):
+        order[first:] = order[first:].reshape(groups, -1, width).transpose(0, 1).flatten()
+    return tensor.index_select(axis, order)
+
+
 def write_model(folder, name, seed):
     """A model as llama.cpp's converter writes it, and the logits of its weights after their rounding."""
     config_class, changes, format_name = ARCHITECTURES[name]
@@ -116,7 +131,7 @@ def write_model(folder, name, seed):
     config, format = model.config, gguf.GGMLQuantizationType[format_name]
     writer = gguf.GGUFWriter(folder / "model.gguf", name)
     writer.add_embedding_length(config.hidden_size)
-    writer.add_block_count(config.num_hidden_layers)
+    writer.add_block_count(config.num_hidden_layers + (name == "qwen35"))
     writer.add_context_length(config.max_position_embeddings)
     writer.add_feed_forward_length(4 * config.hidden_size if name == "gpt2" else config.intermediate_size)
     writer.add_head_count(config.num_attention_heads)
@@ -127,11 +142,22 @@ def write_model(folder, name, seed):
         writer.add_layer_norm_rms_eps(config.rms_norm_eps)
         rope = config.rope_parameters
         writer.add_rope_freq_base(rope.get("full_attention", rope)["rope_theta"])
-    if name in ("qwen3", "gemma3"):
+    if name in ("qwen3", "gemma3", "qwen35"):
         writer.add_key_length(config.head_dim)
         writer.add_value_length(config.head_dim)
     if name == "gemma3":
         writer.add_sliding_window(config.sliding_window)
+    if name == "qwen35":
+        writer.add_rope_dimension_count(config.head_dim // 4)
+        writer.add_ssm_conv_kernel(config.linear_conv_kernel_dim)
+        writer.add_ssm_state_size(config.linear_key_head_dim)
+        writer.add_ssm_group_count(config.linear_num_key_heads)
+        writer.add_ssm_time_step_rank(config.linear_num_value_heads)
+        writer.add_ssm_inner_size(config.linear_num_value_heads * config.linear_value_head_dim)
+        # A last block for multi-token prediction, which is not read.
+        writer.add_nextn_predict_layers(1)
+        writer.add_array("qwen35.attention.recurrent_layers", [kind == "linear_attention" for kind in config.layer_types] + [False])
+        writer.add_tensor(f"blk.{config.num_hidden_layers}.nextn.enorm.weight", numpy.ones(config.hidden_size, numpy.float32))
     bytewise = models.tokenizer()
     tokens = [bytewise.id_to_token(i) or f"<unused{i}>" for i in range(config.vocab_size)]
     tokens[257] = "ab"
@@ -153,15 +179,21 @@ def write_model(folder, name, seed):
             heads = dict(q_proj=config.num_attention_heads, k_proj=getattr(config, "num_key_value_heads", 0)).get(path.split(".")[-2])
             turns = heads and name in ("llama", "smollm3")
             stored = interleaved(value, heads) if turns else value
-            if name == "gemma3" and path.endswith("norm.weight"):
+            if models.is_gain_minus_one(config, path):
                 stored = stored + 1
+            if "linear_attn" in path:
+                stored = regrouped(-stored.exp() if path.endswith("A_log") else stored.squeeze(), path, config, config.linear_num_key_heads)
             stored = stored.contiguous().numpy()
-            own = format if stored.ndim == 2 else gguf.GGMLQuantizationType.F32
+            own = format if parameter.dim() == 2 else gguf.GGMLQuantizationType.F32
             packed = gguf.quantize(stored, own)
-            writer.add_tensor(names.get_name(path, try_suffixes=(".weight", ".bias")), packed, raw_dtype=own)
+            writer.add_tensor(names.get_name(path.replace("dt_bias", "dt_proj.bias"), try_suffixes=(".weight", ".bias")), packed, raw_dtype=own)
             # The reference computes with what is left of the weights.
             rounded = torch.from_numpy(gguf.dequantize(packed, own).astype(numpy.float32).reshape(stored.shape))
-            if name == "gemma3" and path.endswith("norm.weight"):
+            if "linear_attn" in path:
+                if parameter.dim() != 2:
+                    continue
+                rounded = regrouped(rounded, path, config, config.linear_num_value_heads // config.linear_num_key_heads)
+            if models.is_gain_minus_one(config, path):
                 rounded = rounded - 1
             if turns:
                 rounded = rounded.reshape(heads, -1, 2, *rounded.shape[1:]).transpose(1, 2).reshape(rounded.shape)

@@ -21,6 +21,9 @@ from transformers import (
     MistralConfig,
     Olmo2Config,
     Qwen2Config,
+    Qwen3_5Config,
+    Qwen3_5ForConditionalGeneration,
+    Qwen3_5TextConfig,
     Qwen3Config,
     SmolLM3Config,
 )
@@ -33,6 +36,8 @@ SIZES = dict(vocab_size=320, hidden_size=64, intermediate_size=96, num_hidden_la
              max_position_embeddings=1024, bos_token_id=0, eos_token_id=0, pad_token_id=0)
 LLAMA3 = dict(rope_type="llama3", rope_theta=500000.0, factor=8.0, low_freq_factor=1.0, high_freq_factor=4.0,
               original_max_position_embeddings=64)
+QWEN35 = dict(num_hidden_layers=5, head_dim=32, linear_num_key_heads=2, linear_num_value_heads=6, linear_key_head_dim=16,
+              linear_value_head_dim=16)
 
 # Name: configuration class, what differs from SIZES, and how the checkpoint is stored.
 CASES = {
@@ -60,6 +65,10 @@ CASES = {
     "smollm3-listed": (SmolLM3Config, dict(num_hidden_layers=3, no_rope_layers=[0, 1, 1], tie_word_embeddings=False), dict(old_form=True)),
     "olmo2": (Olmo2Config, dict(num_hidden_layers=3), {}),
     "olmo2-biased": (Olmo2Config, dict(num_key_value_heads=None, attention_bias=True), dict(dtype=torch.bfloat16)),
+    "qwen3.5": (Qwen3_5TextConfig, dict(QWEN35, linear_value_head_dim=20, linear_conv_kernel_dim=3), {}),
+    "qwen3.5-images": (
+        Qwen3_5TextConfig, dict(QWEN35, num_hidden_layers=4, linear_num_value_heads=2, tie_word_embeddings=True),
+        dict(dtype=torch.bfloat16, sees_images=True)),
     "sharded": (Qwen3Config, dict(head_dim=16, tie_word_embeddings=True), dict(shard="60KB", old_form=True)),
 }
 
@@ -74,7 +83,16 @@ FIXTURES = {
         dict(dtype=torch.bfloat16)),
     "smollm3": (SmolLM3Config, dict(TINY, no_rope_layers=[1, 0]), dict(dtype=torch.bfloat16)),
     "olmo2": (Olmo2Config, dict(TINY, tie_word_embeddings=True), dict(dtype=torch.bfloat16)),
+    "qwen3.5": (
+        Qwen3_5TextConfig,
+        dict(TINY, head_dim=16, layer_types=["linear_attention", "full_attention"], linear_num_key_heads=2, linear_num_value_heads=4,
+             linear_key_head_dim=8, linear_value_head_dim=8),
+        dict(dtype=torch.bfloat16)),
 }
+
+
+def is_gain_minus_one(config, name):
+    return isinstance(config, (Gemma3TextConfig, Qwen3_5TextConfig)) and name.endswith("norm.weight") and "linear_attn" not in name
 
 
 def build(config_class, changes, seed):
@@ -87,8 +105,10 @@ def build(config_class, changes, seed):
             noise = torch.randn(parameter.shape, generator=generator)
             if name.endswith("bias"):
                 parameter.copy_(0.3 * noise)
+            elif name.endswith("A_log"):
+                parameter.copy_(noise - 3)  # states that last for tens of positions
             elif parameter.dim() == 1:
-                parameter.copy_((0 if isinstance(config, Gemma3TextConfig) else 1) + 0.2 * noise)
+                parameter.copy_((0 if is_gain_minus_one(config, name) else 1) + 0.2 * noise)
             else:
                 parameter.copy_(0.15 * noise)
     return model
@@ -105,8 +125,21 @@ def tokenizer():
     return bytewise
 
 
-def store(model, folder, dtype=torch.float32, shard="1GB", old_form=False):
+def with_images(model):
+    """A Qwen3.5 as it is published: its decoder beside an encoder of images."""
+    config = model.config
+    config.rope_parameters |= dict(rope_theta=1e7, mrope_section=[2, 1, 1], mrope_interleaved=True)
+    vision = dict(depth=1, hidden_size=16, intermediate_size=16, num_heads=2, out_hidden_size=config.hidden_size, num_position_embeddings=4)
+    whole = Qwen3_5ForConditionalGeneration(
+        Qwen3_5Config(text_config=config.to_dict(), vision_config=vision, tie_word_embeddings=config.tie_word_embeddings))
+    whole.model.language_model.load_state_dict(model.model.state_dict())
+    return whole
+
+
+def store(model, folder, dtype=torch.float32, shard="1GB", old_form=False, sees_images=False):
     """Saves the checkpoint; `old_form` rewrites config.json as transformers 4 wrote it."""
+    if sees_images:
+        model = with_images(model)
     model.to(dtype).save_pretrained(folder, max_shard_size=shard)
     if old_form:
         path = folder / "config.json"
@@ -226,6 +259,8 @@ def check(out):
         saved = (logits_of(model, longest) - found).abs().max().item()
         print(f"{folder.name:18} {measured['logits']:10.1e} {measured['gradient']:10.1e} {saved:10.1e}")
         before, after = (json.loads((path / "config.json").read_text()) for path in (folder, written))
+        if "text_config" in before:  # only the decoder is saved
+            before = dict(model_type=before["text_config"]["model_type"], architectures=["Qwen3_5ForCausalLM"])
         if not saved < TOLERANCE:
             failures.append(f"{folder.name}: logits of what Autodidact saved differ by {saved:.2e}, more than {TOLERANCE}")
         if str(stated) != "torch." + measured["format"]:

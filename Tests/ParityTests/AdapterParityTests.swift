@@ -19,7 +19,10 @@ struct AdapterParityTests {
 
     @Test(
         "agree on fresh adapters' logprobs and gradients", .enabled(if: isAskedFor, "Scripts/parity makes the files"),
-        arguments: ["r4-all", "r8-query-value", "r8-all-stabilised", "r4-feed-forward", "untied-head", "gpt2-all", "gpt2-projections"])
+        arguments: [
+            "r4-all", "r8-query-value", "r8-all-stabilised", "r4-feed-forward", "untied-head", "gpt2-all", "gpt2-projections", "qwen35-all",
+            "qwen35-usual",
+        ])
     func fresh(name: String) throws {
         let folder = try #require(Parity.folder(of: "adapters"))
         let adapterCase = try AdapterCase(name, in: folder)

@@ -20,7 +20,10 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
     /// The target that selects all linear layers of the blocks.
     public static let allLinear = "all-linear"
     /// The linear layers that can be named, as checkpoints name them.
-    public static let layers = ["q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj", "lm_head", "c_attn"]
+    public static let layers = [
+        "q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj", "lm_head", "c_attn", "in_proj_qkv", "in_proj_z",
+        "in_proj_b", "in_proj_a", "out_proj",
+    ]
     /// The largest rank that is accepted.
     public static let largestRank = 4_096
 
@@ -65,7 +68,7 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
             "alpha": "the adapter's updates are scaled by alpha / rank",
             "targets":
                 "layers to adapt: all-linear (of blocks), or some of q_proj,k_proj,v_proj,o_proj,gate_proj,up_proj,down_proj,lm_head; "
-                + "GPT-2 has c_attn,o_proj,up_proj,down_proj",
+                + "GPT-2 has c_attn,o_proj,up_proj,down_proj, and Qwen3.5 also in_proj_qkv,in_proj_z,in_proj_b,in_proj_a,out_proj",
             "rsLoRA": "scale by alpha / √rank instead, so that updates do not shrink as the rank grows",
         ]
     }

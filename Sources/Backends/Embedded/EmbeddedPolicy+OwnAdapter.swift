@@ -5,7 +5,8 @@ package import Randomness
 extension EmbeddedPolicy {
     /// The model with a new adapter of all linear layers, which changes nothing until it learns.
     package nonisolated func withNewAdapter(rank: Int, key: SeedTree) -> EmbeddedPolicy {
-        let adapter = LowRankAdapter(model.transformer.architecture, AdapterConfiguration(rank: rank, alpha: Double(2 * rank)))
+        let configuration = AdapterConfiguration(rank: rank, alpha: Double(2 * rank), targets: AdapterTarget.allOfBlocks)
+        let adapter = LowRankAdapter(model.transformer.architecture, configuration)
         adapter.initialize(key)
         return EmbeddedPolicy(model, name: name, conversation: conversation, adapter: adapter, cores: cores)
     }

@@ -14,6 +14,7 @@
 #include "window.h"
 #include "half.h"
 #include "rotate.h"
+#include "recurrence.h"
 
 const ck_table TABLE = {
     kernel_pack,     kernel_gemm,    kernel_freeze,   kernel_thaw,             kernel_frozen_gemm, kernel_frozen_gemm_back,
@@ -26,4 +27,5 @@ const ck_table TABLE = {
     kernel_layernorm, kernel_layernorm_backward, kernel_gelu, kernel_gelu_backward, kernel_polynomial_gelu,
     kernel_attend_window, kernel_attend_window_backward,
     kernel_narrow, kernel_widen, kernel_round_to_half, kernel_rotate, kernel_rotate_backward,
+    kernel_convolve, kernel_convolution_history, kernel_convolve_backward, kernel_delta_rule, kernel_delta_rule_backward,
 };

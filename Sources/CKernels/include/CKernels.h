@@ -251,6 +251,54 @@ int ck_all_finite(long n, const float *x);
 void ck_adamw(long n, float *w, const float *g, float *m, float *v, float gradient_scale, float learning_rate, float beta1,
               float beta2, float epsilon, float decay, float bias_correction1, float bias_correction2);
 
+// MARK: Linear attention
+
+// These kernels follow a path: position t < count of a sequence is row path[t] of each array. Positions from `first` on have an output.
+
+// A causal convolution of each channel by itself. The rows of its weights [taps][channels], outputs and history are `stride` apart.
+typedef struct {
+    long channels;
+    long taps;
+    const float *x;
+    long x_stride;
+    const float *weights;
+    long stride;
+} ck_convolution;
+
+// y[t] = silu(Σ weights[tap] · x[t − (taps − 1) + tap]). The history holds the taps − 1 inputs before the path; null means zeros.
+void ck_convolve(ck_convolution c, const long *path, long first, long count, const float *history, float *y);
+
+// The history after the path; `next` may be `history`.
+void ck_convolution_history(ck_convolution c, const long *path, long count, const float *history, float *next);
+
+// Adds the gradients of a path without a history.
+void ck_convolve_backward(ck_convolution c, const long *path, long first, long count, const float *dy, float *dx, float *dweights);
+
+// The inputs of one head of the gated delta rule (arXiv:2412.06464), or their gradients, with the distances between their rows.
+typedef struct {
+    long key_width;
+    long value_width;
+    float *q;
+    float *k;
+    long key_stride;
+    float *v;
+    long value_stride;
+    float *decay;
+    float *rate;
+    long gate_stride;
+} ck_delta_head;
+
+// The floats of a state S [key_width][value_width], which is stored in panels of 16 columns.
+long ck_delta_state_size(long key_width, long value_width);
+
+// At each position S := decay · S, then S += rate · k (v − kᵀS), and y = qᵀS. A path in pieces gives the same bits as the whole.
+void ck_delta_rule(ck_delta_head head, const long *path, long first, long count, float *state, float *y, long y_stride);
+
+// Adds the gradients of a path that began with S = 0. They have the layout of the inputs; scratch has ck_delta_scratch floats.
+void ck_delta_rule_backward(ck_delta_head head, ck_delta_head gradients, const long *path, long first, long count, const float *dy,
+                            long y_stride, float *scratch);
+long ck_delta_scratch(long key_width, long count);
+
 // MARK: Memory
 
 // One turn of a spin wait for another core: a short pause at first, from a few thousand turns on a yield to the scheduler,

@@ -125,7 +125,7 @@ extension AdapterConfiguration {
         guard settings.isUsed else { return nil }
         let targets =
             settings.targets == [AdapterSettings.allLinear]
-            ? AdapterTarget.blockLayers : Set(settings.targets.compactMap(AdapterTarget.init))
+            ? AdapterTarget.allOfBlocks : Set(settings.targets.compactMap(AdapterTarget.init))
         self.init(rank: settings.rank, alpha: settings.alpha, targets: targets, stabilizesRank: settings.rsLoRA)
     }
 }

@@ -81,6 +81,8 @@ extension MemoryEstimate {
             episodes: held + Double(evaluated),
             tokens: speed.sizes.tokensThroughModel)
         let (transformer, hasTurns) = (policy.model.transformer, speed.sizes.turnsPerEpisode > 1)
+        // A model with recurrent states has no prefix cache.
+        if transformer.architecture.isRecurrent { return }
         let weights = Int(Double(transformer.parameters.count) * speed.scale.parameters)
         let bound = Double(Sampler.prefixCacheBytes(weights: weights, forEpisodes: hasTurns))
         if speed.scale.parameters > 1 {

@@ -33,8 +33,11 @@ struct MixedAdapters {
     ///
     /// - Throws: `BadInput` if an adapter does not belong to the model, or the settings describe another adapter than their sum.
     func policy(of model: OpenedModel, settings: RunSettings, cores: Cores) throws -> EmbeddedPolicy {
-        let adapters = try model.adapters(named), stacked = try AdapterSettings(stacking: adapters.map(\.configuration))
-        guard settings.adapter == stacked else {
+        let adapters = try model.adapters(named)
+        let stacked = try AdapterSettings(stacking: adapters.map(\.configuration))
+        // Older runs say all-linear instead of listing the layers.
+        let asked = AdapterConfiguration(settings.adapter)?.fitted(to: model.directory.transformer.architecture)
+        guard asked == AdapterConfiguration(stacked) else {
             throw BadInput(
                 "the sum of the adapters has \(stacked.inWords), but the run has \(settings.adapter.inWords); name unchanged adapters with "
                     + "--adapter, which sets adapter.*")
@@ -99,8 +102,7 @@ extension AdapterSettings {
                 "--adapter: the ranks add up to \(rank), and a run's adapter has at most \(Self.largestRank); mix fewer adapters")
         }
         let stacked = AdapterConfiguration(stacking: sources)
-        let targets = stacked.targets == AdapterTarget.blockLayers ? [Self.allLinear] : stacked.targets.map(\.rawValue).sorted()
-        self.init(rank: stacked.rank, alpha: stacked.alpha, targets: targets)
+        self.init(rank: stacked.rank, alpha: stacked.alpha, targets: stacked.targets.map(\.rawValue).sorted())
     }
 }
 

@@ -57,7 +57,7 @@ public final class LowRankAdapter: Sendable {
         let parameters = Parameters(Self.specifications(architecture, configuration))
         self.parameters = parameters
         layers = (0..<architecture.layers).map { layer in
-            let terms = architecture.checkpointStyle.blockLayers.all.map { fused in
+            let terms = architecture.projections(ofBlock: layer).all.map { fused in
                 Self.term(of: fused, layer: layer, architecture: architecture, configuration: configuration, parameters: parameters)
             }
             return Layer(queryKeyValue: terms[0], attentionOutput: terms[1], gateUp: terms[2], down: terms[3])
@@ -115,7 +115,7 @@ public final class LowRankAdapter: Sendable {
     /// The arrays of a PEFT checkpoint, in memory order: the first factors of a fused matrix on top of each other, then the second.
     static func specifications(_ architecture: Architecture, _ configuration: AdapterConfiguration) -> [ParameterSpecification] {
         let blocks = (0..<architecture.layers).flatMap { layer in
-            architecture.checkpointStyle.blockLayers.all.flatMap { specifications(of: $0, layer: layer, architecture, configuration) }
+            architecture.projections(ofBlock: layer).all.flatMap { specifications(of: $0, layer: layer, architecture, configuration) }
         }
         return blocks + specifications(of: [.head], layer: 0, architecture, configuration)
     }
@@ -178,7 +178,7 @@ public struct AdapterConfiguration: Hashable, Sendable {
     public var rank: Int
     /// α: updates are scaled by α / r, or by α / √r with rank stabilisation; positive.
     public var alpha: Double
-    /// The linear layers that carry an update, those of blocks in every block; at least one.
+    /// The linear layers that carry an update, in every block that has them; at least one.
     public var targets: Set<AdapterTarget>
     /// Whether updates are scaled by α / √r, so that they do not shrink as the rank grows (rsLoRA, arXiv:2312.03732).
     public var stabilizesRank: Bool
@@ -186,7 +186,7 @@ public struct AdapterConfiguration: Hashable, Sendable {
     /// The largest rank that is accepted.
     public static let largestRank = 1 << 16
 
-    /// A configuration; all linear layers of the blocks by default.
+    /// A configuration; by default of all linear layers of the blocks, except those of linear attention.
     public init(
         rank: Int, alpha: Double, targets: Set<AdapterTarget> = AdapterTarget.blockLayers, stabilizesRank: Bool = false
     ) {
@@ -199,11 +199,14 @@ public struct AdapterConfiguration: Hashable, Sendable {
         self.stabilizesRank = stabilizesRank
     }
 
-    /// The same for one model: if all linear layers of blocks are asked for, those that it has.
+    /// The same for one model: if all of `AdapterTarget.blockLayers` are asked for, those that it has, or its own instead of them.
+    ///
+    /// The head and the layers of linear attention stay only if they are asked for too.
     public func fitted(to architecture: Architecture) -> AdapterConfiguration {
         guard targets.isSuperset(of: AdapterTarget.blockLayers) else { return self }
         var fitted = self
-        fitted.targets = architecture.adapterTargets.subtracting([.head]).union(targets.intersection([.head]))
+        let unasked = AdapterTarget.linearAttentionLayers.subtracting(targets)
+        fitted.targets = architecture.adapterTargets.subtracting(unasked.union([.head])).union(targets.intersection([.head]))
         return fitted
     }
 
@@ -235,31 +238,55 @@ public enum AdapterTarget: String, Hashable, Sendable, CaseIterable {
     case head = "lm_head"
     /// Queries, keys and values if they are one layer, as in GPT-2.
     case queryKeyValue = "c_attn"
+    /// Queries, keys and values of linear attention, as in Qwen3.5.
+    case linearQueryKeyValue = "in_proj_qkv"
+    /// The gates of its output.
+    case linearGate = "in_proj_z"
+    /// The rates at which its heads write to their states.
+    case linearRate = "in_proj_b"
+    /// The steps by which its heads' states decay.
+    case linearStep = "in_proj_a"
+    /// Its output projection.
+    case linearOutput = "out_proj"
 
     /// PEFT's name for all linear layers but the head.
     public static let allLinear = "all-linear"
 
-    /// The layers that `allLinear` stands for: those of them that a model has, or its own instead of them.
+    /// The layers of a usual block; a model that lacks some has its own instead of them.
     public static let blockLayers: Set<AdapterTarget> = [.query, .key, .value, .attentionOutput, .gate, .up, .down]
+
+    static let linearAttentionLayers: Set<AdapterTarget> = [.linearQueryKeyValue, .linearGate, .linearRate, .linearStep, .linearOutput]
+
+    /// The layers that `allLinear` stands for, before they are fitted to a model.
+    public static let allOfBlocks = blockLayers.union(linearAttentionLayers)
 }
 
 extension Architecture {
     /// The layers that can carry an adapter.
     public var adapterTargets: Set<AdapterTarget> {
-        Set(checkpointStyle.blockLayers.all.joined()).union(tiesHead ? [] : [.head])
+        Set((0..<layers).flatMap { projections(ofBlock: $0).all.joined() }).union(tiesHead ? [] : [.head])
     }
 
     /// [outputs, inputs] of a layer's matrix.
     func shape(of target: AdapterTarget) -> (outputs: Int, inputs: Int) {
         switch target {
-        case .query: (queryWidth, width)
+        case .query: (gatesAttention ? 2 * queryWidth : queryWidth, width)
         case .key, .value: (keyWidth, width)
         case .queryKeyValue: (queryWidth + 2 * keyWidth, width)
         case .attentionOutput: (width, queryWidth)
         case .gate, .up: (feedForward, width)
         case .down: (width, feedForward)
         case .head: (vocabulary, width)
+        case .linearQueryKeyValue: (linearAttention?.channels ?? 0, width)
+        case .linearGate: (linearAttention?.valueWidth ?? 0, width)
+        case .linearRate, .linearStep: (linearAttention?.valueHeads ?? 0, width)
+        case .linearOutput: (width, linearAttention?.valueWidth ?? 0)
         }
+    }
+
+    /// [outputs, inputs] of the one matrix that holds several layers.
+    func shape(of fused: [AdapterTarget]) -> (outputs: Int, inputs: Int) {
+        (fused.reduce(0) { $0 + shape(of: $1).outputs }, shape(of: fused[0]).inputs)
     }
 
     /// A layer's path in checkpoints, without `.weight`.
@@ -267,9 +294,10 @@ extension Architecture {
         (target == .head ? "" : checkpointStyle.block(layer)) + checkpointStyle.name(of: target)
     }
 
-    /// A layer's paths in all blocks.
+    /// A layer's paths in all blocks that have it.
     func paths(of target: AdapterTarget) -> [String] {
-        target == .head ? [path(of: .head, layer: 0)] : (0..<layers).map { path(of: target, layer: $0) }
+        if target == .head { return [path(of: .head, layer: 0)] }
+        return (0..<layers).filter { projections(ofBlock: $0).all.joined().contains(target) }.map { path(of: target, layer: $0) }
     }
 }
 

@@ -87,7 +87,7 @@ extension AdapterConfiguration {
         let peft = try PEFTConfiguration([UInt8](text), file: file.path, merging: AdapterMerging(folder: directory.path))
         let factors = try LowRankAdapter.factors(in: directory)
         let targets = [CheckpointStyle.llama, .gpt2].flatMap { style in
-            (style.blockLayers.all.joined() + [.head]).filter { target in
+            ((style.blockLayers.all + BlockLayers.linear.all).joined() + [.head]).filter { target in
                 factors.tensorNames.contains { $0.hasSuffix("." + style.name(of: target) + LowRankAdapter.first) }
             }
         }

@@ -201,13 +201,21 @@ extension ConversationFormat {
 
     /// The format called `name`; under `auto` the model's own template, or `plain` if it has none.
     ///
+    /// If the template ends a prompt in an open `<think>` and can switch thinking off, `auto` does so. Given answers, labels and grammars
+    /// would otherwise be written into the reasoning.
+    ///
     /// The name of a family that the template belongs to gives the template's own variant, with its default system message.
     /// - Throws: `ConversationError.unknownFormat`, `.noTemplate`; if the template is to be run also as `init(running:thinking:)`.
     public init(named name: String, template: ChatTemplate?) throws(ConversationError) {
         let thinking = [true, false].first { Self.name(thinking: $0) == name }
         if thinking != nil || [Self.automatic, Self.ownTemplate].contains(name) {
             if let template {
-                try self.init(running: template, thinking: thinking)
+                let asked = try ConversationFormat(running: template, thinking: thinking)
+                if name == Self.automatic, case .template(let own) = asked.layout, try own.opensOptionalThoughts() {
+                    try self.init(running: template, thinking: false)
+                } else {
+                    self = asked
+                }
             } else if name == Self.automatic {
                 self = .plain
             } else {

@@ -22,19 +22,38 @@ struct TemplateLayout: Sendable {
     init(_ template: ChatTemplate, thinking: Bool? = nil) throws(ConversationError) {
         let program: JinjaTemplate
         do { program = try JinjaTemplate(template.text) } catch { throw Self.failure(error, in: template) }
-        func opening(_ switches: [String: JinjaValue]) throws(ConversationError) -> TracedText {
-            try Self.written([(Self.question, .message)], opensReply: true, by: program, of: template, switches)
-        }
-        guard try opening([:]).units.contains(where: { TracedText.origin($0) == .message }) else {
+        guard try Self.opening(by: program, of: template, [:]).units.contains(where: { TracedText.origin($0) == .message }) else {
             throw .unusableTemplate(file: template.file, line: nil, reason: "it does not render the user's message")
         }
         var effective: [String] = []
         if let thinking {
-            for name in Self.switchNames where try opening([name: .bool(true)]) != opening([name: .bool(false)]) { effective.append(name) }
+            effective = try Self.switches(of: program, in: template)
             guard !effective.isEmpty else { throw .noThinkingSwitch(file: template.file, wanted: thinking) }
         }
         (self.template, self.thinking, self.program, switches, frames) = (template, thinking, program, effective, ([], []))
         frames = (try parts(of: [Self.question], opensReply: true), try parts(behindAnswerTo: [Self.question], then: [Self.question]))
+    }
+
+    /// Whether its prompts end in an open block of reasoning, which it has a switch for.
+    func opensOptionalThoughts() throws(ConversationError) -> Bool {
+        guard frames.question.last?.text.withoutOuterSpace.hasSuffix("<think>") == true else { return false }
+        return try !Self.switches(of: program, in: template).isEmpty
+    }
+
+    /// The switches for thinking that change a prompt.
+    private static func switches(of program: JinjaTemplate, in template: ChatTemplate) throws(ConversationError) -> [String] {
+        var effective: [String] = []
+        for name in switchNames {
+            let on = try opening(by: program, of: template, [name: .bool(true)])
+            if try opening(by: program, of: template, [name: .bool(false)]) != on { effective.append(name) }
+        }
+        return effective
+    }
+
+    private static func opening(
+        by program: JinjaTemplate, of template: ChatTemplate, _ switches: [String: JinjaValue]
+    ) throws(ConversationError) -> TracedText {
+        try written([(question, .message)], opensReply: true, by: program, of: template, switches)
     }
 
     /// A question as the template writes it.

@@ -43,6 +43,17 @@ package struct ConfigurationFields<Key: CodingKey> {
         return value
     }
 
+    /// The fields of an object that must be there.
+    func nested(_ key: Key) throws(ConfigurationError) -> ConfigurationFields {
+        try required(key, as: Nested.self).fields
+    }
+
+    private struct Nested: Decodable {
+        let fields: ConfigurationFields
+
+        init(from decoder: any Decoder) throws { fields = try ConfigurationFields(decoder, keyedBy: Key.self) }
+    }
+
     package func check(_ holds: Bool, _ key: Key, _ value: some CustomStringConvertible, _ allowed: String) throws(ConfigurationError) {
         guard holds else { throw .outOfRange(file: file, field: name(key), value: value.description, allowed: allowed) }
     }

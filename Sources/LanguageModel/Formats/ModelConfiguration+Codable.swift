@@ -51,14 +51,26 @@ extension ModelConfiguration: Codable {
         case scalesScores = "scale_attn_weights"
         case scalesScoresByLayer = "scale_attn_by_inverse_layer_idx"
         case crossAttention = "add_cross_attention"
+        case text = "text_config"
+        case gatesAttention = "attn_output_gate"
+        case fullAttentionInterval = "full_attention_interval"
+        case linearKeyHeads = "linear_num_key_heads"
+        case linearValueHeads = "linear_num_value_heads"
+        case linearKeyWidth = "linear_key_head_dim"
+        case linearValueWidth = "linear_value_head_dim"
+        case linearTaps = "linear_conv_kernel_dim"
     }
 
     /// Reads the fields that matter, with the defaults of the family's configuration class in transformers; fields that change nothing
     /// here are ignored.
     public init(from decoder: any Decoder) throws {
-        let fields = try ConfigurationFields(decoder, keyedBy: Key.self)
-        family = try Self.family(try fields.required(.modelType), file: fields.file)
+        let top = try ConfigurationFields(decoder, keyedBy: Key.self)
+        let modelType: String = try top.required(.modelType)
+        let seesImages = modelType == ModelFamily.qwen35WithImages
+        let fields = seesImages ? try top.nested(.text) : top
+        family = seesImages ? .qwen35 : try Self.family(modelType, file: fields.file)
         try Self.refuseUnsupported(fields, family: family)
+        try Self.refuseQuantization(top)
         vocabularySize = try fields.required(.vocabularySize)
         hiddenSize = try fields.required(family.field(.hiddenSize))
         layers = try fields.required(family.field(.layers))
@@ -80,10 +92,12 @@ extension ModelConfiguration: Codable {
         maxPositions = try fields.optional(family.field(.maxPositions)) ?? family.maxPositions
         let rotations = try Self.rotations(fields, family: family, maxPositions: maxPositions)
         (ropeTheta, ropeScaling, slidingRopeTheta) = (rotations.theta, rotations.scaling, rotations.slidingTheta)
+        rotatedWidth = Self.rotatedWidth(of: headDimension, share: rotations.share)
+        linearAttention = try Self.linearAttention(fields, family: family)
         blockKinds = try Self.blockKinds(fields, family: family, layers: layers)
         slidingWindow = family.slidingWindow == nil ? nil : try fields.optional(.slidingWindow) ?? family.slidingWindow
         queryScalar = family.queryScalar == nil ? nil : try fields.optional(.queryScalar) ?? family.queryScalar
-        tiesWordEmbeddings = try fields.optional(.tiesWordEmbeddings) ?? family.tiesWordEmbeddings
+        tiesWordEmbeddings = try fields.optional(.tiesWordEmbeddings) ?? top.optional(.tiesWordEmbeddings) ?? family.tiesWordEmbeddings
         attentionBias = family.mayBiasAttention ? try fields.optional(.attentionBias) ?? false : false
         feedForwardBias = family.mayBiasFeedForward ? try fields.optional(.feedForwardBias) ?? false : false
         bosTokenID = fields.contains(.bosTokenID) ? try fields.optional(.bosTokenID) : family.bosTokenID
@@ -116,6 +130,9 @@ extension ModelConfiguration: Codable {
         }
         try encodeBlockKinds(to: &container)
         try container.encodeIfPresent(queryScalar, forKey: .queryScalar)
+        if let linearAttention {
+            for (key, size) in Self.linearSizes { try container.encode(linearAttention[keyPath: size], forKey: key) }
+        }
         if family.mayBiasAttention { try container.encode(attentionBias, forKey: .attentionBias) }
         if family.mayBiasFeedForward { try container.encode(feedForwardBias, forKey: .feedForwardBias) }
         if family.window == .switched { try container.encode(false, forKey: .usesSlidingWindow) }
@@ -134,6 +151,21 @@ extension ModelConfiguration: Codable {
                 allowed: "a divisor of \(family.field(.hiddenSize).rawValue) \(hiddenSize), if there is no head_dim")
         }
         return hiddenSize / heads
+    }
+
+    private static var linearSizes: [(Key, WritableKeyPath<LinearAttention, Int>)] {
+        [
+            (.linearKeyHeads, \.keyHeads), (.linearValueHeads, \.valueHeads), (.linearKeyWidth, \.keyHeadWidth),
+            (.linearValueWidth, \.valueHeadWidth), (.linearTaps, \.taps),
+        ]
+    }
+
+    private static func linearAttention(_ fields: ConfigurationFields<Key>, family: ModelFamily) throws(ConfigurationError)
+        -> LinearAttention?
+    {
+        guard var linear = family.linearAttention else { return nil }
+        for (key, size) in linearSizes { linear[keyPath: size] = try fields.optional(key) ?? linear[keyPath: size] }
+        return linear
     }
 
     private static func dtype(_ fields: ConfigurationFields<Key>) throws(ConfigurationError) -> SafetensorsDType {
@@ -157,7 +189,12 @@ extension ModelConfiguration {
         var scaling = RotaryScaling.none
         /// Of sliding blocks, if the family has them.
         var slidingTheta: Double?
+        /// The share of a head that is rotated.
+        var share = 1.0
     }
+
+    /// The numbers that a share of a head covers, rounded down as transformers does; 0 if that is no number.
+    static func rotatedWidth(of headWidth: Int, share: Double) -> Int { Int(exactly: (Double(headWidth) * share).rounded(.down)) ?? 0 }
 
     /// `rope_theta` and `rope_scaling` of transformers 4, or `rope_parameters` of transformers 5; if both are present they must agree.
     ///
@@ -168,6 +205,7 @@ extension ModelConfiguration {
         guard !family.learnsPositions else { return Rotations(theta: family.ropeTheta) }
         var theta: Double? = try fields.optional(.ropeTheta)
         var slidingTheta: Double? = try fields.optional(.slidingRopeTheta)
+        var share: Double? = try fields.optional(.partialRotaryFactor)
         var scaling: (value: RotaryScaling, field: String)?
         // A model may give the positions of its first training outside of the scaling's own entries.
         let originalPositions: Int = try fields.optional(.originalPositions) ?? maxPositions
@@ -184,6 +222,7 @@ extension ModelConfiguration {
             if family.slidingRopeTheta != nil && key == .ropeParameters {
                 let byKind = try fields.optional(key, as: RopeParametersByKind.self)
                 if let sliding = byKind?.sliding {
+                    try sliding.check(for: family)
                     guard try sliding.scaling(maxPositions: originalPositions) == .none else {
                         throw fields.refuse(key, found: "a position scaling of sliding blocks", supported: "default")
                     }
@@ -194,6 +233,8 @@ extension ModelConfiguration {
                 found = try fields.optional(key)
             }
             guard let found else { continue }
+            try found.check(for: family)
+            share = found.share ?? share
             let value = try found.scaling(maxPositions: originalPositions)
             guard scaling == nil || scaling?.value == value else {
                 throw .malformed(
@@ -204,12 +245,14 @@ extension ModelConfiguration {
         }
         return Rotations(
             theta: theta ?? family.ropeTheta, scaling: scaling?.value ?? .none,
-            slidingTheta: family.slidingRopeTheta.map { slidingTheta ?? $0 })
+            slidingTheta: family.slidingRopeTheta.map { slidingTheta ?? $0 }, share: share ?? family.rotatedShare ?? 1)
     }
 
     /// Writes the rotary embeddings in the forms of both versions of transformers.
     func encodeRotations(to container: inout KeyedEncodingContainer<Key>) throws {
-        let parameters = RopeParameters(theta: ropeTheta, scaling: ropeScaling)
+        var parameters = RopeParameters(theta: ropeTheta, scaling: ropeScaling)
+        if family.rotatedShare != nil { parameters.share = Double(rotatedWidth) / Double(headDimension) }
+        try container.encodeIfPresent(parameters.share, forKey: .partialRotaryFactor)
         try container.encode(ropeTheta, forKey: .ropeTheta)
         if let slidingRopeTheta {
             let sliding = RopeParameters(theta: slidingRopeTheta, scaling: .none)
@@ -236,6 +279,19 @@ extension ModelConfiguration {
                 throw .malformed(file: fields.file, field: key.rawValue, reason: "it has \(count) entries for \(layers) blocks")
             }
         }
+        /// The kinds in `layer_types`, each full attention or the other one; nil without that list.
+        func listed(or other: BlockKind) throws(ConfigurationError) -> [BlockKind]? {
+            guard let names = try fields.optional(.layerTypes, as: [String].self) else { return nil }
+            try checkCount(names.count, .layerTypes)
+            var kinds: [BlockKind] = []
+            for name in names.prefix(max(layers, 0)) {
+                guard let kind = BlockKind(rawValue: name), kind == .full || kind == other else {
+                    throw fields.refuse(.layerTypes, found: name, supported: "full_attention, \(other.rawValue)")
+                }
+                kinds.append(kind)
+            }
+            return kinds
+        }
         switch family.pattern {
         case .alike: return []
         case .unrotated(let usual):
@@ -245,18 +301,11 @@ extension ModelConfiguration {
             }
             family.pattern = .unrotated(every: try interval(.unrotatedInterval, usual))
         case .sliding(let usual):
-            if let names = try fields.optional(.layerTypes, as: [String].self) {
-                try checkCount(names.count, .layerTypes)
-                var kinds: [BlockKind] = []
-                for name in names.prefix(max(layers, 0)) {
-                    guard let kind = BlockKind(rawValue: name), kind != .unrotated else {
-                        throw fields.refuse(.layerTypes, found: name, supported: "full_attention, sliding_attention")
-                    }
-                    kinds.append(kind)
-                }
-                return kinds
-            }
+            if let kinds = try listed(or: .sliding) { return kinds }
             family.pattern = .sliding(exceptEvery: try interval(.slidingPattern, usual))
+        case .linear(let usual):
+            if let kinds = try listed(or: .linear) { return kinds }
+            family.pattern = .linear(exceptEvery: try interval(.fullAttentionInterval, usual))
         }
         return family.blockKinds(layers: layers)
     }
@@ -266,7 +315,7 @@ extension ModelConfiguration {
         switch family.pattern {
         case .alike: break
         case .unrotated: try container.encode(blockKinds.map { $0 == .unrotated ? 0 : 1 }, forKey: .rotatedLayers)
-        case .sliding: try container.encode(blockKinds.map(\.rawValue), forKey: .layerTypes)
+        case .sliding, .linear: try container.encode(blockKinds.map(\.rawValue), forKey: .layerTypes)
         }
     }
 }
@@ -275,11 +324,12 @@ extension ModelFamily {
     /// How the blocks of a model with so many attend; empty if all do alike.
     func blockKinds(layers: Int) -> [ModelConfiguration.BlockKind] {
         // The file's values are checked later.
-        let layers = max(0, min(layers, ModelConfiguration.mostLayers))
+        let numbers = (1...ModelConfiguration.mostLayers).prefix(max(0, layers))
         switch pattern {
         case .alike: return []
-        case .unrotated(let interval): return (1...max(layers, 1)).prefix(layers).map { $0 % interval == 0 ? .unrotated : .full }
-        case .sliding(let interval): return (1...max(layers, 1)).prefix(layers).map { $0 % interval == 0 ? .full : .sliding }
+        case .unrotated(let interval): return numbers.map { $0 % interval == 0 ? .unrotated : .full }
+        case .sliding(let interval): return numbers.map { $0 % interval == 0 ? .full : .sliding }
+        case .linear(let interval): return numbers.map { $0 % interval == 0 ? .full : .linear }
         }
     }
 

@@ -40,6 +40,10 @@ public struct ModelConfiguration: Hashable, Sendable {
     public let slidingRopeTheta: Double?
     /// Scores are divided by its root instead of that of the head's width; nil if the family has no such field.
     public let queryScalar: Double?
+    /// How many of a head's first numbers are rotated.
+    var rotatedWidth: Int
+    /// The sizes of linear attention; nil if the family has none.
+    var linearAttention: LinearAttention?
     /// The longest sequence that the model is meant for, in tokens.
     public let maxPositions: Int
     /// Whether the output projection is the embedding table.
@@ -65,6 +69,8 @@ public struct ModelConfiguration: Hashable, Sendable {
         case sliding = "sliding_attention"
         /// As `full`, its heads not rotated.
         case unrotated
+        /// By linear attention, whose state has a fixed size.
+        case linear = "linear_attention"
     }
 
     /// The family of the architecture; one of `supportedModelTypes`.
@@ -95,6 +101,8 @@ public struct ModelConfiguration: Hashable, Sendable {
         self.slidingWindow = slidingWindow ?? family.slidingWindow
         self.slidingRopeTheta = slidingRopeTheta ?? family.slidingRopeTheta
         self.queryScalar = queryScalar ?? family.queryScalar
+        rotatedWidth = max(2, Self.rotatedWidth(of: headDimension, share: family.rotatedShare ?? 1) / 2 * 2)
+        linearAttention = family.linearAttention
         self.maxPositions = maxPositions
         self.tiesWordEmbeddings = tiesWordEmbeddings
         self.attentionBias = attentionBias
@@ -122,7 +130,7 @@ public struct ModelConfiguration: Hashable, Sendable {
         guard let family = ModelFamily.named(modelType) else {
             throw .unsupported(
                 file: file, field: Key.modelType.rawValue, found: "the architecture “\(modelType)”",
-                supported: supportedModelTypes.joined(separator: ", "))
+                supported: (supportedModelTypes + [ModelFamily.qwen35WithImages]).joined(separator: ", "))
         }
         return family
     }
@@ -150,6 +158,20 @@ extension ModelConfiguration {
         try check(attentionHeads % keyValueHeads == 0, .keyValueHeads, keyValueHeads, "a divisor of \(attentionHeads) attention heads")
         let widest = 512  // what the kernels hold on their stack: WIDEST_HEAD in norm.h
         try check(headDimension % 2 == 0 && headDimension <= widest, .headDimension, headDimension, "even numbers up to \(widest)")
+        try check(
+            rotatedWidth % 2 == 0 && 2...headDimension ~= rotatedWidth, .partialRotaryFactor, Double(rotatedWidth) / Double(headDimension),
+            "shares of head_dim \(headDimension) that give an even number, 2 or more")
+        if let linear = linearAttention {
+            let most = 1 << 16
+            for (key, size) in [(Key.linearKeyHeads, linear.keyHeads), (.linearValueHeads, linear.valueHeads), (.linearTaps, linear.taps)] {
+                try check(1...most ~= size, key, size, "1 to \(most)")
+            }
+            for (key, size) in [(Key.linearKeyWidth, linear.keyHeadWidth), (.linearValueWidth, linear.valueHeadWidth)] {
+                try check(size % 2 == 0 && 2...widest ~= size, key, size, "even numbers from 2 to \(widest)")
+            }
+            let heads = linear.valueHeads
+            try check(heads % linear.keyHeads == 0, .linearValueHeads, heads, "a multiple of \(linear.keyHeads) key heads")
+        }
         try check(rmsNormEpsilon > 0 && rmsNormEpsilon < 1, .rmsNormEpsilon, rmsNormEpsilon, "above 0 and below 1")
         try check(ropeTheta > 0 && ropeTheta.isFinite, .ropeTheta, ropeTheta, "positive numbers")
         try ropeScaling.validate(file: file, field: Key.ropeParameters.rawValue)
@@ -181,6 +203,7 @@ extension ModelConfiguration {
             case .alike: []
             case .unrotated: [.full, .unrotated]
             case .sliding: [.full, .sliding]
+            case .linear: [.full, .linear]
             }
         guard blockKinds.count == (allowed.isEmpty ? 0 : layers), blockKinds.allSatisfy(allowed.contains) else {
             throw .malformed(file: file, field: Key.layerTypes.rawValue, reason: "it must have a type for each of the \(layers) blocks")
@@ -213,7 +236,12 @@ extension ModelConfiguration {
         let dropout: Double = try fields.optional(.attentionDropout) ?? 0
         guard dropout == 0 else { throw fields.refuse(.attentionDropout, found: "\(dropout)", supported: "0") }
         let partialFactor: Double = try fields.optional(.partialRotaryFactor) ?? 1
-        guard partialFactor == 1 else { throw fields.refuse(.partialRotaryFactor, found: "\(partialFactor)", supported: "1") }
+        guard partialFactor == 1 || family.rotatedShare != nil else {
+            throw fields.refuse(.partialRotaryFactor, found: "\(partialFactor)", supported: "1")
+        }
+        if family.gatesAttention, try fields.optional(.gatesAttention) == false {
+            throw fields.refuse(.gatesAttention, found: "false", supported: "true")
+        }
         try refuseWindow(fields, family: family)
         if family == .gpt2 { try refuseScores(fields) }
         for key in [Key.finalSoftCap, .attentionSoftCap] {
@@ -222,6 +250,10 @@ extension ModelConfiguration {
         if try fields.optional(.isBidirectional, as: Bool.self) ?? false {
             throw fields.refuse(.isBidirectional, found: "true", supported: "false")
         }
+        try refuseQuantization(fields)
+    }
+
+    static func refuseQuantization(_ fields: ConfigurationFields<Key>) throws(ConfigurationError) {
         if try fields.optional(.quantization, as: AnyObjectField.self) != nil {
             throw fields.refuse(.quantization, found: "a quantised model", supported: "unquantised weights")
         }
@@ -258,6 +290,7 @@ extension ModelConfiguration {
                     .slidingWindow, found: "a missing field, which means a window of \(silent) to transformers,", supported: "null")
             }
         }
+        guard family.linearAttention == nil else { return }
         let layerTypes: [String] = try fields.optional(.layerTypes) ?? []
         if let other = layerTypes.first(where: { $0 != "full_attention" }) {
             throw fields.refuse(.layerTypes, found: other, supported: "full_attention")

@@ -17,6 +17,12 @@ struct ModelFamily: Hashable, Sendable {
     var learnsPositions = false
     /// Whether token embeddings are multiplied by the root of their width.
     var scalesEmbeddings = false
+    /// Whether the output of attention is gated.
+    var gatesAttention = false
+    /// `partial_rotary_factor`; nil if whole heads must be rotated.
+    var rotatedShare: Double?
+    /// The sizes of linear attention; nil if it has none.
+    var linearAttention: LinearAttention?
     /// How checkpoints name and store the arrays.
     var checkpointStyle = CheckpointStyle.llama
     /// Biases that its models always have.
@@ -84,10 +90,15 @@ struct ModelFamily: Hashable, Sendable {
         case unrotated(every: Int)
         /// All but every n-th see the last positions alone.
         case sliding(exceptEvery: Int)
+        /// All but every n-th have linear attention.
+        case linear(exceptEvery: Int)
     }
 
     /// The families that can be read, with the defaults of their configuration classes in transformers.
-    static let all = [qwen3, qwen2, llama, mistral, gpt2, gemma3, smolLM3, olmo2]
+    static let all = [qwen3, qwen2, llama, mistral, gpt2, gemma3, smolLM3, olmo2, qwen35]
+
+    /// The `model_type` of Qwen3.5 as it is published, which also sees images and has the fields of its decoder in `text_config`.
+    static let qwen35WithImages = "qwen3_5"
 
     /// The family of a `model_type`, if it is supported.
     static func named(_ modelType: String) -> ModelFamily? { all.first { $0.modelType == modelType } }
@@ -96,6 +107,11 @@ struct ModelFamily: Hashable, Sendable {
     static let qwen3 = ModelFamily(
         modelType: "qwen3", className: "Qwen3ForCausalLM", normalizesHeads: true, mayBiasAttention: true, window: .switched,
         maxPositions: 32_768, keyValueHeads: 32, headDimension: 128)
+    /// The decoder of Qwen3.5, dense.
+    static let qwen35 = ModelFamily(
+        modelType: "qwen3_5_text", className: "Qwen3_5ForCausalLM", normalizesHeads: true, norm: .rmsAroundOne, gatesAttention: true,
+        rotatedShare: 0.25, linearAttention: LinearAttention(keyHeads: 16, valueHeads: 32, keyHeadWidth: 128, valueHeadWidth: 128, taps: 4),
+        pattern: .linear(exceptEvery: 4), maxPositions: 32_768, keyValueHeads: 4, headDimension: 256)
     /// Qwen2 and Qwen2.5, dense (arXiv:2407.10671).
     static let qwen2 = ModelFamily(
         modelType: "qwen2", className: "Qwen2ForCausalLM", biases: .queryKeyValue, window: .switched, maxPositions: 32_768,

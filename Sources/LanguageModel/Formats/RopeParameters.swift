@@ -4,6 +4,10 @@ import Tensors
 struct RopeParameters: Codable {
     /// `rope_theta`, if it is given here.
     let theta: Double?
+    /// `partial_rotary_factor`, if it is given here.
+    var share: Double?
+    /// The entries that are not a `Key`.
+    private var strangers: [String] = []
     private let type: String
     private let factor: Double?
     private let lowFrequencyFactor: Double?
@@ -25,25 +29,36 @@ struct RopeParameters: Codable {
         case partialFactor = "partial_rotary_factor"
     }
 
-    /// Reads the entries; one that is not known is refused by name, because it would change the position encoding.
+    /// Qwen3.5's entries for the positions in an image, which do not change those of text.
+    private static let imageEntries = ["mrope_section", "mrope_interleaved"]
+
+    /// Reads the entries, which `check` must follow.
     init(from decoder: any Decoder) throws {
         let fields = try ConfigurationFields(decoder, keyedBy: Key.self)
         file = fields.file
         field = fields.path
-        if let stranger = fields.strangers().first {
-            throw ConfigurationError.unsupported(
-                file: file, field: field, found: "the entry “\(stranger)”", supported: Key.allCases.map(\.rawValue).joined(separator: ", "))
-        }
-        let partialFactor: Double = try fields.optional(.partialFactor) ?? 1
-        guard partialFactor == 1 else { throw fields.refuse(.partialFactor, found: "\(partialFactor)", supported: "1") }
+        strangers = fields.strangers()
+        share = try fields.optional(.partialFactor)
         theta = try fields.optional(.theta)
         // transformers 5 may leave the usual type out; in the form of transformers 4 an entry without one is a mistake.
-        let silent = field.hasPrefix(ModelConfiguration.Key.ropeParameters.rawValue) ? "default" : "without a type"
+        let silent = field.contains(ModelConfiguration.Key.ropeParameters.rawValue) ? "default" : "without a type"
         type = try fields.optional(.type) ?? fields.optional(.oldType) ?? silent
         factor = try fields.optional(.factor)
         lowFrequencyFactor = try fields.optional(.lowFrequencyFactor)
         highFrequencyFactor = try fields.optional(.highFrequencyFactor)
         originalPositions = try fields.optional(.originalPositions)
+    }
+
+    /// Refuses, by name, an entry that would change the position encoding in a way that the family does not have.
+    func check(for family: ModelFamily) throws(ConfigurationError) {
+        let harmless = family == .qwen35 ? Self.imageEntries : []
+        if let stranger = strangers.first(where: { !harmless.contains($0) }) {
+            let known = Key.allCases.map(\.rawValue) + harmless
+            throw .unsupported(file: file, field: field, found: "the entry “\(stranger)”", supported: known.joined(separator: ", "))
+        }
+        if let share, share != 1, family.rotatedShare == nil {
+            throw .unsupported(file: file, field: "\(field).\(Key.partialFactor.rawValue)", found: "\(share)", supported: "1")
+        }
     }
 
     /// The scaling that the entries ask for; `maxPositions` replaces a missing `original_max_position_embeddings`.
@@ -92,6 +107,7 @@ extension RopeParameters {
         var container = encoder.container(keyedBy: Key.self)
         try container.encode(type, forKey: .type)
         try container.encodeIfPresent(theta, forKey: .theta)
+        try container.encodeIfPresent(share, forKey: .partialFactor)
         try container.encodeIfPresent(factor, forKey: .factor)
         try container.encodeIfPresent(lowFrequencyFactor, forKey: .lowFrequencyFactor)
         try container.encodeIfPresent(highFrequencyFactor, forKey: .highFrequencyFactor)

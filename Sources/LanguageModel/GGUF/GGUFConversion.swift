@@ -67,6 +67,9 @@ package struct GGUFConversion: Sendable {
         if ["qwen2", "olmo2"].contains(architecture) {
             try require(c.attentionHeads * c.headDimension == c.hiddenSize, "head_dim other than hidden_size / num_attention_heads")
         }
+        if let linear = c.linearAttention {
+            try require(linear.keyHeadWidth == linear.valueHeadWidth, "linear_value_head_dim other than linear_key_head_dim")
+        }
         if c.family == .smolLM3 {
             try require(c.blockKinds == c.family.blockKinds(layers: c.layers), "no_rope_layers other than every fourth")
         }
@@ -84,7 +87,7 @@ package struct GGUFConversion: Sendable {
             ("attention.layer_norm_\(c.family.norm == .layer ? "" : "rms_")epsilon", .number(c.rmsNormEpsilon)),
         ]
         if !c.family.learnsPositions {
-            fields += [("rope.freq_base", .number(c.ropeTheta)), ("rope.dimension_count", .integer(c.headDimension))]
+            fields += [("rope.freq_base", .number(c.ropeTheta)), ("rope.dimension_count", .integer(c.rotatedWidth))]
         }
         switch c.ropeScaling {
         case .none: break
@@ -93,11 +96,27 @@ package struct GGUFConversion: Sendable {
             // llama.cpp reads the tensor rope_freqs alone; these numbers let our own reader restore the configuration.
             fields.append((GGUFFile.llama3Scaling, .numbers([factor, low, high, Double(positions)])))
         }
-        if let window = c.slidingWindow, let theta = c.slidingRopeTheta {
-            let usual = 6, periods = [usual] + Array(1...c.layers + 1)
-            guard let period = periods.first(where: { GGUFFile.slidingBlocks(exceptEvery: $0, of: c.layers) == c.blockKinds }) else {
+        /// The interval of full attention between blocks of another kind.
+        func period(between kind: ModelConfiguration.BlockKind, usual: Int) throws(GGUFWritingError) -> Int {
+            let periods = [usual] + Array(1...c.layers + 1)
+            guard let period = periods.first(where: { GGUFFile.blocks(kind, exceptEvery: $0, of: c.layers) == c.blockKinds }) else {
                 throw .unsupported("llama.cpp's \(architecture) needs layer_types with full attention at regular intervals")
             }
+            return period
+        }
+        if let linear = c.linearAttention {
+            // The rotated pairs take turns at the three axes of an image, which in a text all count its positions.
+            let pairs = c.rotatedWidth / 2
+            fields += [
+                ("rope.dimension_sections", .integers([(pairs + 2) / 3, (pairs + 1) / 3, pairs / 3, 0])),
+                ("full_attention_interval", .integer(try period(between: .linear, usual: 4))), ("ssm.conv_kernel", .integer(linear.taps)),
+                ("ssm.state_size", .integer(linear.keyHeadWidth)), ("ssm.group_count", .integer(linear.keyHeads)),
+                ("ssm.time_step_rank", .integer(linear.valueHeads)), ("ssm.inner_size", .integer(linear.valueWidth)),
+            ]
+        }
+        if let window = c.slidingWindow, let theta = c.slidingRopeTheta {
+            let usual = 6
+            let period = try period(between: .sliding, usual: usual)
             fields += [("attention.sliding_window", .integer(window)), ("rope.freq_base_swa", .number(theta))]
             if period != usual { fields.append(("attention.sliding_window_pattern", .integer(period))) }
         }
@@ -108,13 +127,13 @@ package struct GGUFConversion: Sendable {
 
     private func tensors(of transformer: Transformer, precision: GGUFPrecision) -> [GGUFWriter.Tensor] {
         let (a, c) = (transformer.architecture, model.configuration)
-        let names = Transformer.namesInGGUF(a)
-        var tensors = transformer.parameters.specifications.map { specification in
-            let name = names[specification.name] ?? specification.name, shape = specification.shape
-            // llama.cpp adds learned positions without unpacking them, and a block cannot span two rows.
-            let isPacked = shape.count == 2 && name != "position_embd.weight" && shape[1] % precision.format.block.numbers == 0
-            return GGUFWriter.Tensor(
-                name: name, shape: shape, format: isPacked ? precision.format : .f32, rows: rows(of: specification, as: name, transformer))
+        var tensors = GGUFArray.all(of: a, as: architecture).map { array in
+            // A block cannot span two rows.
+            let isPacked = array.isPackable && array.shape[1] % precision.format.block.numbers == 0
+            return GGUFWriter.Tensor(name: array.name, shape: array.shape, format: isPacked ? precision.format : .f32) {
+                let floats = array.rows($0, of: transformer.parameters)
+                return array.name.hasSuffix("attn_q_norm.weight") ? floats.map { $0 * queryFactor } : floats
+            }
         }
         // llama.cpp's OLMo 2 does not tie its head.
         if a.tiesHead, c.family == .olmo2, let table = tensors.first(where: { $0.name == "token_embd.weight" }) {
@@ -127,27 +146,11 @@ package struct GGUFConversion: Sendable {
         return tensors
     }
 
-    /// Gives rows of an array as llama.cpp expects them.
-    private func rows(of array: ParameterSpecification, as name: String, _ transformer: Transformer) -> (Range<Int>) -> [Float] {
-        let (c, columns) = (model.configuration, array.count / array.shape[0])
-        func stored(_ rows: Range<Int>) -> [Float] {
-            transformer.parameters.values(of: array.name, in: rows.lowerBound * columns..<rows.upperBound * columns)
-        }
-        if GGUFFile.interleaving.contains(architecture), name.contains(".attn_q.") || name.contains(".attn_k.") {
-            // The two rows of each rotated pair go next to each other; here they are half a head apart.
-            let width = c.headDimension
-            return { rows in
-                rows.flatMap { row in
-                    let place = row % width, source = row - place + place % 2 * (width / 2) + place / 2
-                    return stored(source..<source + 1)
-                }
-            }
-        }
-        guard c.family.norm == .rmsAroundOne, name.hasSuffix("norm.weight") else { return stored }
-        // Files hold the gains themselves. They have no field for query_pre_attn_scalar, so the gains of the queries make up for it.
+    /// The factor of the gains of queries, which makes up for a `query_pre_attn_scalar` that a file has no field for.
+    private var queryFactor: Float {
+        let c = model.configuration
         let assumed = GGUFFile.queryScalar(layers: c.layers, width: c.hiddenSize, heads: c.attentionHeads, headWidth: c.headDimension)
-        let factor = name.hasSuffix("attn_q_norm.weight") ? Float((assumed / (c.queryScalar ?? assumed)).squareRoot()) : 1
-        return { stored($0).map { ($0 + 1) * factor } }
+        return Float((assumed / (c.queryScalar ?? assumed)).squareRoot())
     }
 }
 

@@ -3,9 +3,12 @@ import Tensors
 import Texts
 
 extension GGUFFile {
+    typealias BlockKind = ModelConfiguration.BlockKind
+
     /// The families by their names in `general.architecture`.
     static let families: [String: ModelFamily] = [
         "llama": .llama, "qwen2": .qwen2, "qwen3": .qwen3, "gpt2": .gpt2, "gemma3": .gemma3, "smollm3": .smolLM3, "olmo2": .olmo2,
+        "qwen35": .qwen35,
     ]
 
     /// The architectures whose files have the two rows of each rotated pair of a query or key head next to each other.
@@ -19,9 +22,9 @@ extension GGUFFile {
         Double(layers == 62 ? width / heads : headWidth)
     }
 
-    /// Blocks of which all but every n-th slide; all of them if n is 0.
-    static func slidingBlocks(exceptEvery period: Int, of layers: Int) -> [ModelConfiguration.BlockKind] {
-        (0..<min(layers, ModelConfiguration.mostLayers)).map { period > 0 && ($0 + 1) % period == 0 ? .full : .sliding }
+    /// Blocks of one kind, except that every n-th has full attention; none has if n is 0.
+    static func blocks(_ kind: BlockKind, exceptEvery period: Int, of layers: Int) -> [BlockKind] {
+        (0..<min(layers, ModelConfiguration.mostLayers)).map { period > 0 && ($0 + 1) % period == 0 ? .full : kind }
     }
 
     /// The numbers by which a scaling divides the rotary frequencies, as the tensor `rope_freqs` holds them.
@@ -38,6 +41,11 @@ extension GGUFFile {
             }
             return name
         }
+    }
+
+    /// How many of the file's last blocks only draft further tokens (multi-token prediction); they are not read.
+    var draftBlocks: Int {
+        get throws(GGUFError) { try integer("\(try architecture).nextn_predict_layers", in: 0...ModelConfiguration.mostLayers) ?? 0 }
     }
 
     /// The model that the metadata describes.
@@ -61,17 +69,18 @@ extension GGUFFile {
         }
         let width = try required("embedding_length"), heads = try required("attention.head_count")
         let headWidth = try size("attention.key_length") ?? width / heads
-        for field in ["attention.value_length", "rope.dimension_count"] {
+        for field in ["attention.value_length"] + (family.rotatedShare == nil ? ["rope.dimension_count"] : []) {
             guard let other = try size(field), other != headWidth, !family.learnsPositions else { continue }
             throw .unsupported(
                 file: name, field: "\(architecture).\(field)", found: "\(other)", supported: "\(headWidth), the width of a head")
         }
         try refuseUnsupported(architecture)
-        let layers = try required("block_count"), theta = try number("\(architecture).rope.freq_base") ?? family.ropeTheta
+        let layers = max(0, try required("block_count") - draftBlocks)
+        let theta = try number("\(architecture).rope.freq_base") ?? family.ropeTheta
         let epsilon = try number("\(architecture).attention.layer_norm_\(family.norm == .layer ? "" : "rms_")epsilon")
         let table = try tensor("token_embd.weight")
         do {
-            return try ModelConfiguration(
+            var configuration = try ModelConfiguration(
                 modelType: family.modelType, vocabularySize: table.shape[0], hiddenSize: width,
                 intermediateSize: try required("feed_forward_length"), layers: layers, attentionHeads: heads,
                 keyValueHeads: try size("attention.head_count_kv") ?? heads, headDimension: headWidth,
@@ -82,12 +91,21 @@ extension GGUFFile {
                 attentionBias: family.mayBiasAttention && tensors["blk.0.attn_q.bias"] != nil,
                 feedForwardBias: family.mayBiasFeedForward && tensors["blk.0.ffn_up.bias"] != nil,
                 bosTokenID: try token("bos_token_id"), eosTokenIDs: try ends(), padTokenID: try token("padding_token_id"),
-                blockKinds: family.slidingWindow == nil ? nil : try slidingBlocks(architecture, layers: layers),
+                blockKinds: try blockKinds(architecture, of: family, layers: layers),
                 slidingWindow: family.slidingWindow == nil ? nil : try size("attention.sliding_window"),
                 slidingRopeTheta: family.slidingWindow == nil ? nil : try number("\(architecture).rope.freq_base_swa"),
                 queryScalar: family.queryScalar.map { _ in
                     Self.queryScalar(layers: layers, width: width, heads: heads, headWidth: headWidth)
                 })
+            if family.linearAttention != nil {
+                let heads = try required("ssm.time_step_rank")
+                configuration.linearAttention = LinearAttention(
+                    keyHeads: try required("ssm.group_count"), valueHeads: heads, keyHeadWidth: try required("ssm.state_size"),
+                    valueHeadWidth: try required("ssm.inner_size") / heads, taps: try required("ssm.conv_kernel"))
+                configuration.rotatedWidth = try size("rope.dimension_count") ?? headWidth
+                try configuration.validate(file: name)
+            }
+            return configuration
         } catch let error as GGUFError {
             throw error
         } catch let error as ConfigurationError {
@@ -111,12 +129,23 @@ extension GGUFFile {
         }
     }
 
-    /// Which blocks slide: none without a window, else those of the file's pattern, else five of six.
-    private func slidingBlocks(_ architecture: String, layers: Int) throws(GGUFError) -> [ModelConfiguration.BlockKind] {
-        let window = "\(architecture).attention.sliding_window", pattern = window + "_pattern"
-        guard metadata[window] != nil else { return Self.slidingBlocks(exceptEvery: 1, of: layers) }
-        if case .integers(let flags)? = metadata[pattern] { return flags.map { $0 == 0 ? .full : .sliding } }
-        return Self.slidingBlocks(exceptEvery: try integer(pattern, in: 0...1 << 30) ?? 6, of: layers)
+    /// The kinds of blocks by the file's list or interval, else by the family's interval; nil if its files do not state them.
+    private func blockKinds(_ architecture: String, of family: ModelFamily, layers: Int) throws(GGUFError) -> [BlockKind]? {
+        func kinds(_ kind: BlockKind, list: String, interval: String, usual: Int) throws(GGUFError) -> [BlockKind] {
+            if case .integers(let flags)? = metadata["\(architecture).\(list)"] {
+                return flags.dropLast(try draftBlocks).map { $0 == 0 ? .full : kind }
+            }
+            return Self.blocks(kind, exceptEvery: try integer("\(architecture).\(interval)", in: 0...1 << 30) ?? usual, of: layers)
+        }
+        switch family.pattern {
+        case .alike, .unrotated: return nil
+        case .linear(let usual):
+            return try kinds(.linear, list: "attention.recurrent_layers", interval: "full_attention_interval", usual: usual)
+        case .sliding(let usual):
+            guard metadata["\(architecture).attention.sliding_window"] != nil else { return Self.blocks(.full, exceptEvery: 1, of: layers) }
+            let pattern = "attention.sliding_window_pattern"
+            return try kinds(.sliding, list: pattern, interval: pattern, usual: usual)
+        }
     }
 
     /// The tokens that end a text.
@@ -246,91 +275,5 @@ extension ModelDirectory {
         do { file = try GGUFFile(url) } catch { throw .gguf(error) }
         let metadata = try ModelMetadata(file)
         do { self = metadata.model(with: try make(Architecture(metadata.configuration), file)) } catch { throw .gguf(error) }
-    }
-}
-
-extension Transformer {
-    /// The weights of a GGUF file, unpacked; names and shapes are compared before anything is allocated.
-    convenience init(
-        _ architecture: Architecture, loading file: GGUFFile, use: WeightUse = .changing, precision: Precision = .exact
-    ) throws(GGUFError) {
-        let sources = try Self.sources(of: architecture, in: file)
-        let interleaves = GGUFFile.interleaving.contains(try file.architecture)
-        self.init(architecture, frozen: use == .frozenIn8Bits ? .int8 : use.standInForm, precision: precision)
-        for (specification, source) in zip(parameters.specifications, sources) {
-            var floats = file.floats(source.tensor)
-            if specification.shape.count == 1 && architecture.norm == .rmsAroundOne && specification.name.hasSuffix("norm.weight") {
-                // Files hold the gains themselves.
-                for i in floats.indices { floats[i] -= 1 }
-            }
-            if interleaves && [".q_proj.", ".k_proj."].contains(where: specification.name.contains) {
-                floats = Self.separatingHalves(
-                    floats, ofHeads: architecture.headWidth, columns: specification.count / specification.shape[0])
-            }
-            let isFinite = parameters.write(specification.name) { start, piece in
-                for i in piece.indices { piece[i] = floats[start + i] }
-            }
-            guard isFinite else { throw .malformed(file: file.name, field: "tensor \(source.name)", reason: SafetensorsError.notFinite) }
-        }
-        parameters.didChange()
-    }
-
-    /// The file's tensor for each array of a model; the file must hold no others.
-    static func sources(of architecture: Architecture, in file: GGUFFile) throws(GGUFError) -> [(name: String, tensor: GGUFFile.Tensor)] {
-        let names = namesInGGUF(architecture)
-        var sources: [(name: String, tensor: GGUFFile.Tensor)] = []
-        for specification in specifications(architecture) {
-            let name = names[specification.name] ?? specification.name, tensor = try file.tensor(name)
-            guard tensor.shape == specification.shape else {
-                throw .malformed(
-                    file: file.name, field: "tensor \(name)",
-                    reason: "it has shape \(tensor.shape), but the metadata requires \(specification.shape)")
-            }
-            sources.append((name, tensor))
-        }
-        // The RoPE scaling is read with the metadata, and a tied head repeats the table.
-        let used = Set(names.values).union(["rope_freqs.weight"] + (architecture.tiesHead ? ["output.weight"] : []))
-        if let stranger = file.tensors.keys.sorted().first(where: { !used.contains($0) }) {
-            throw .unsupported(
-                file: file.name, field: "tensor \(stranger)", found: "an unused tensor", supported: "models without it")
-        }
-        return sources
-    }
-
-    /// The rows of query or key heads in their order here.
-    ///
-    /// These files have the two rows of each rotated pair next to each other; here the first rows of all pairs come before the second.
-    private static func separatingHalves(_ rows: [Float], ofHeads width: Int, columns: Int) -> [Float] {
-        var separated = rows
-        for row in 0..<rows.count / columns {
-            let place = row % width, target = row - place + place % 2 * (width / 2) + place / 2
-            separated.replaceSubrange(target * columns..<(target + 1) * columns, with: rows[row * columns..<(row + 1) * columns])
-        }
-        return separated
-    }
-
-    /// The GGUF name of each array.
-    static func namesInGGUF(_ a: Architecture) -> [String: String] {
-        let style = a.checkpointStyle, norms = style.norms(a.normPlacement)
-        var bases = [style.embedding: "token_embd", style.positions: "position_embd", style.finalNorm: "output_norm", "lm_head": "output"]
-        let layers: [AdapterTarget: String] = [
-            .query: "attn_q", .key: "attn_k", .value: "attn_v", .queryKeyValue: "attn_qkv", .attentionOutput: "attn_output",
-            .gate: "ffn_gate", .up: "ffn_up", .down: "ffn_down",
-        ]
-        let places = [
-            (norms.beforeAttention, "attn_norm"), (norms.afterAttention, "post_attention_norm"), (norms.beforeFeedForward, "ffn_norm"),
-            (norms.afterFeedForward, "post_ffw_norm"), ("self_attn.q_norm", "attn_q_norm"), ("self_attn.k_norm", "attn_k_norm"),
-        ]
-        for layer in 0..<a.layers {
-            let ours = style.block(layer), theirs = "blk.\(layer)."
-            for (name, base) in places { if let name { bases[ours + name] = theirs + base } }
-            for (target, base) in layers where a.adapterTargets.contains(target) { bases[ours + style.name(of: target)] = theirs + base }
-        }
-        return Dictionary(
-            specifications(a).compactMap { specification in
-                let dot = specification.name.lastIndex(of: ".") ?? specification.name.endIndex
-                return bases[String(specification.name[..<dot])].map { (specification.name, $0 + specification.name[dot...]) }
-            }
-        ) { first, _ in first }
     }
 }

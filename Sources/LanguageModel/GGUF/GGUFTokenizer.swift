@@ -92,12 +92,13 @@ extension GGUFFile {
         case "gpt-2", "olmo": return (.gpt2, false, false)
         case "smollm": return (.individualDigits, false, false)
         case "qwen2", "deepseek-r1-qwen": return (.qwen2, true, false)
+        case "qwen35": return (.qwen35, true, false)
         case "llama-bpe", "llama3", "llama-v3": return (.llama3, false, true)
         case "dbrx", "smaug-bpe": return (.llama3, false, false)
         default:
             throw .unsupported(
                 file: self.name, field: "tokenizer.ggml.pre", found: "“\(name)”",
-                supported: "gpt-2, olmo, smollm, qwen2, deepseek-r1-qwen, llama-bpe, dbrx, smaug-bpe")
+                supported: "gpt-2, olmo, smollm, qwen2, deepseek-r1-qwen, qwen35, llama-bpe, dbrx, smaug-bpe")
         }
     }
 

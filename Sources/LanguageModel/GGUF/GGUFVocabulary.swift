@@ -88,6 +88,7 @@ struct GGUFVocabulary: Sendable {
         case (.gpt2, false): return "gpt-2"
         case (.individualDigits, false): return "smollm"
         case (.qwen2, false): return "qwen2"
+        case (.qwen35, false): return "qwen35"
         case (.llama3, true): return "llama-bpe"
         case (.llama3, false): return "dbrx"
         // Without merges every byte is a token, however the text is cut into words.

@@ -78,9 +78,7 @@ private struct SteeredBatch {
             active.removeAll { rows[$0].isFinished }
             if active.isEmpty { break }
             var pass = DecodeRows()
-            for slot in active {
-                pass.append(rows[slot].lastToken, at: prompt(of: slot).count + rows[slot].sequence.tokens.count - 1, slot: slot)
-            }
+            for slot in active { pass.append(rows[slot].lastToken, at: rows[slot].lastPosition(job), slot: slot) }
             let logits = passes.advance(pass, workers: workers)
             sources = active.indices.map { (logits, $0) }
         }

@@ -94,8 +94,8 @@ extension Transformer {
 
     /// Names and shapes are compared before anything is allocated, so a lying configuration cannot exhaust memory.
     ///
-    /// Tensors that the model would not use are refused, except for arrays that follow from the configuration and a head that
-    /// repeats the embedding table to which it is tied.
+    /// Tensors that the model would not use are refused, except for arrays that follow from the configuration, a head that
+    /// repeats the embedding table to which it is tied, and Qwen3.5's parts for images and for predicting several tokens.
     /// - Returns: The file's name for each array of the architecture.
     @discardableResult
     static func check(
@@ -103,8 +103,9 @@ extension Transformer {
     ) throws(SafetensorsError) -> [String] {
         let style = architecture.checkpointStyle, head = "lm_head.weight", names = weights.tensorNames
         // The checkpoint of a decoder without a head omits the common prefix of names.
-        let isBare = !names.contains { $0.hasPrefix(style.prefix) }
-        func stored(_ name: String) -> String { isBare && name.hasPrefix(style.prefix) ? String(name.dropFirst(style.prefix.count)) : name }
+        let prefix = [CheckpointStyle.textPrefix, style.prefix].first { prefix in names.contains { $0.hasPrefix(prefix) } } ?? ""
+        let otherParts = architecture.linearAttention == nil ? [] : ["model.visual.", "mtp."]
+        func stored(_ name: String) -> String { name.hasPrefix(style.prefix) ? prefix + name.dropFirst(style.prefix.count) : name }
         var known: [String] = []
         for specification in specifications(architecture) {
             let tensor = stored(specification.name), found = try weights.info(tensor).shape
@@ -117,7 +118,7 @@ extension Transformer {
             known.append(tensor)
         }
         let used = Set(known)
-        for tensor in names where !used.contains(tensor) && !style.isDerived(tensor) {
+        for tensor in names where !used.contains(tensor) && !style.isDerived(tensor) && !otherParts.contains(where: tensor.hasPrefix) {
             guard architecture.tiesHead && tensor == head else {
                 throw .unused(
                     file: name, tensor: tensor, reason: "config.json describes a model without it; use the one that belongs to the weights"
@@ -184,6 +185,9 @@ extension Architecture {
         (norm, normPlacement, activation) = (family.norm, family.normPlacement, family.activation)
         learnsPositions = family.learnsPositions
         checkpointStyle = family.checkpointStyle
+        gatesAttention = family.gatesAttention
+        linearAttention = configuration.linearAttention
+        if configuration.rotatedWidth < headWidth { rotatedWidth = configuration.rotatedWidth }
         if family.scalesEmbeddings { embeddingScale = Float(configuration.hiddenSize).squareRoot() }
         if let scalar = configuration.queryScalar { queryScale = Float((Double(headWidth) / scalar).squareRoot()) }
         let rotation = Rotation(theta: configuration.ropeTheta, scaling: configuration.ropeScaling)
@@ -191,6 +195,7 @@ extension Architecture {
             switch kind {
             case .full: BlockAttention(rotation: rotation)
             case .unrotated: BlockAttention(rotation: nil)
+            case .linear: .linear
             case .sliding:
                 BlockAttention(
                     rotation: Rotation(theta: configuration.slidingRopeTheta ?? configuration.ropeTheta),

@@ -38,8 +38,14 @@ struct BatchLane {
             text = drafter?.text(after: entry.prompt, scopes: scopes, rule: entry.rule)
         }
 
-        /// The tokens to try after its last one, in a pass of so many sequences.
-        mutating func draft(among sequences: Int) -> [Int32] {
+        /// Adds its last token and its draft to a pass of so many sequences, and returns their rows.
+        mutating func join(_ pass: inout DecodeRows, among sequences: Int) -> Range<Int> {
+            let last = tokens.count - 1
+            let draft = draft(among: sequences)
+            return pass.append(tokens[last], draft: draft, at: entry.prompt.count + last, slot: slot)
+        }
+
+        private mutating func draft(among sequences: Int) -> [Int32] {
             guard text != nil else { return [] }
             let forced = (guide as? any ForcingGuide)?.forcedTokens ?? []
             // The last token of a sequence never passes through the model.
@@ -141,12 +147,9 @@ struct BatchLane {
         var scoped = 0
         let sequences = active.count
         for member in active.indices {
-            let draft = active[member].draft(among: sequences)
-            let row = active[member]
-            let last = row.tokens.count - 1
-            let rows = pass.append(row.tokens[last], draft: draft, at: row.entry.prompt.count + last, slot: row.slot)
-            mixes.append(row.entry.adapters, rows: rows.count)
-            if !row.scopes.isEmpty { scoped += rows.count }
+            let rows = active[member].join(&pass, among: sequences)
+            mixes.append(active[member].entry.adapters, rows: rows.count)
+            if !active[member].scopes.isEmpty { scoped += rows.count }
         }
         let logits = passes.advance(pass, scoped: scoped, mixes: mixes, workers: workers)
         var outcomes: [BatchOutcome] = []

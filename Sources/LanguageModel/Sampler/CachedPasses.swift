@@ -76,9 +76,12 @@ struct CachedPasses {
     ///   - mixes: The adapters of single rows.
     mutating func advance(_ rows: DecodeRows, scoped: Int = 0, mixes: RowAdapters = RowAdapters(), workers: WorkerGroup?) -> Tensor {
         let tape = Tape(pool: pool, workers: workers)
-        let hidden = transformer.hiddenStates(tape, tokens: rows.tokens, positions: rows.positions, adapter: adapter, mixes: mixes) {
-            [cache, transformer] layer, queries, keys, values in
-            let window = transformer.architecture.attention(ofBlock: layer).window
+        let hidden = transformer.hiddenStates(
+            tape, tokens: rows.tokens, positions: rows.positions, adapter: adapter, mixes: mixes,
+            recurrence: Recurrence(continuing: rows.slots, copies: rows.copies, in: cache)
+        ) { [cache, transformer] block, queries, keys, values in
+            let window = transformer.architecture.attention(ofBlock: block).window
+            let layer = transformer.blocks[block].cacheLayer
             tape.store(keys: keys, values: values, at: rows.copies, in: cache, layer: layer)
             return tape.cachedAttention(
                 q: queries, k: keys, v: values, cache: cache, layer: layer, slots: rows.slots, positions: rows.positions, window: window)

@@ -60,7 +60,8 @@ public struct ContinuousBatch {
 
     /// The most bytes that a batch's prefix cache takes: a quarter of its KV cache, or as many as a sampler's if that is more.
     public static func prefixCacheBytes(of transformer: Transformer, rows: Int, capacity: Int) -> Int {
-        max(rows * transformer.cacheBytes(ofRow: capacity) / 4, Sampler.prefixCacheBytes(weights: transformer.parameters.count))
+        if transformer.architecture.isRecurrent { return 0 }
+        return max(rows * transformer.cacheBytes(ofRow: capacity) / 4, Sampler.prefixCacheBytes(weights: transformer.parameters.count))
     }
 
     /// How many tokens of a sequence's prompt would pass through the model if it joined alone now.

@@ -102,8 +102,10 @@ package final class Drafter: Sendable {
     /// A drafter for passes whose fixed cost is that of so many rows.
     package init(fixedRows: Double) { self.fixedRows = fixedRows }
 
-    /// The drafter that suits a model; nil if its weights stay in the processor's cache, or a row's bits depend on its batch.
-    package static func suiting(_ transformer: Transformer) -> Drafter? { transformer.sharesWeights ? Drafter(fixedRows: 6) : nil }
+    /// The drafter that suits a model; nil if its weights stay in the processor's cache, or it cannot reuse positions.
+    package static func suiting(_ transformer: Transformer) -> Drafter? {
+        transformer.sharesWeights && transformer.reusesPositions ? Drafter(fixedRows: 6) : nil
+    }
 
     /// Begins a sequence.
     func text(after prompt: [Int32], scopes: [PrefixScope] = [], rule: DrawRule) -> Text {

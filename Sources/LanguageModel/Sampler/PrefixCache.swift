@@ -67,12 +67,12 @@ package final class PrefixCache: Sendable {
     private let pool = BufferPool()
     private let state: Mutex<State>
 
-    /// An empty cache of at most so many bytes, or `more` for episodes; it stays empty if a row's bits depend on its batch.
+    /// An empty cache of at most so many bytes, or `more` for episodes; it stays empty unless the model can reuse positions.
     init(_ transformer: Transformer, adapter: LowRankAdapter?, bytes: Int, forEpisodes more: Int? = nil) {
         parameters = [transformer.parameters] + (adapter.map { [$0.parameters] } ?? [])
         layout = transformer.cacheLayout
         pageBytes = layout.bytes(ofSlot: Self.pageSize)
-        let pages = [bytes, more ?? bytes].map { [pageBytes] in MatrixProduct.usesKernels ? $0 / max(pageBytes, 1) : 0 }
+        let pages = [bytes, more ?? bytes].map { [pageBytes] in transformer.reusesPositions ? $0 / max(pageBytes, 1) : 0 }
         capacityForEpisodes = pages[1]
         // A small model would spend a tenth of its first calls on filling the whole cache.
         state = Mutex(State(capacity: pages[0], budget: min(pages[0] * pageBytes, max(transformer.parameters.count, 2 << 20))))

@@ -121,9 +121,8 @@ public final class Sampler: Sendable {
         base?.prefixes.beginRound(awaiting: requests.map(\.prompt))
         transformer.prepare(cores: cores, forBackward: false)
         if isTogether {
-            let caches = base == nil ? 1 : 2
-            let fitting = transformer.rowsFitting(prompts: entries.map { caches * requests[$0.request].prompt.count })
-            let most = min(fitting, transformer.rowsTogether(capacity: job.cachedPositions, cores: cores))
+            let fitting = transformer.rowsFitting(prompts: entries.map { requests[$0.request].prompt.count }, caches: job.caches)
+            let most = min(fitting, transformer.rowsTogether(bytesOfRow: job.bytesOfRow, cores: cores))
             // As many in the last batch as in the first, if they end together.
             let batches = max(1, (entries.count + most - 1) / most), rows = (entries.count + batches - 1) / batches
             let queue = ContinuationQueue(entries[...])
@@ -137,7 +136,7 @@ public final class Sampler: Sendable {
         cores.forEach(queues.count) { index in
             // Shards that share a queue share its rows.
             let rows = min(
-                transformer.rowsTogether(capacity: job.cachedPositions),
+                transformer.rowsTogether(bytesOfRow: job.bytesOfRow),
                 MatrixProduct.usesKernels ? (entries.count + queues.count - 1) / queues.count : Int.max)
             var shard = SamplingShard(job, queue: queues[index], rows: rows, pool: pools[index])
             shard.run { entry, sequence in

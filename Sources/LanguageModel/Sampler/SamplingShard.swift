@@ -27,6 +27,9 @@ struct SamplingShard {
 
         var lastToken: Int32 { sequence.tokens[sequence.tokens.count - 1] }
 
+        /// The position of its last token.
+        func lastPosition(_ job: SamplingJob) -> Int { job.requests[entry.request].prompt.count + sequence.tokens.count - 1 }
+
         /// The tokens to try after its last one, in a pass of so many sequences.
         mutating func draft(_ job: SamplingJob, among sequences: Int) -> [Int32] {
             guard text != nil else { return [] }
@@ -160,17 +163,16 @@ struct SamplingShard {
     /// Gives each active row its first row of the next pass; samples that are equal so far pass through the model as one.
     private mutating func nextPass() -> DecodeRows {
         let histories = active.map { History(request: $0.entry.request, passRow: $0.passRow, token: $0.lastToken) }
-        let distinct = job.drafter == nil ? active.count : Set(histories).count
+        let distinct = Set(histories).count
         var known = [History: Range<Int>](minimumCapacity: active.count)
         var pass = DecodeRows()
         for (member, history) in histories.enumerated() {
-            let row = active[member]
+            let slot = active[member].slot
             if let rows = known[history] {
-                pass.copy(rows, to: row.slot)
+                pass.copy(rows, to: slot)
             } else {
-                let position = job.requests[history.request].prompt.count + row.sequence.tokens.count - 1
                 let draft = active[member].draft(job, among: distinct)
-                known[history] = pass.append(history.token, draft: draft, at: position, slot: row.slot)
+                known[history] = pass.append(history.token, draft: draft, at: active[member].lastPosition(job), slot: slot)
             }
             active[member].passRow = known[history]?.lowerBound
         }
@@ -232,8 +234,11 @@ struct SamplingJob: Sendable {
         return Array(tokens.dropFirst(prefix.count))
     }
 
-    /// The most positions that a sequence takes in all KV caches together.
-    var cachedPositions: Int { base == nil ? capacity : 2 * capacity }
+    /// How many KV caches hold each sequence.
+    var caches: Int { base == nil ? 1 : 2 }
+
+    /// The most bytes that a sequence takes in all of them together.
+    var bytesOfRow: Int { transformer.cacheBytes(ofRow: capacity, caches: caches) }
 
     /// One token's share of the progress of a continuation of maximum length.
     private var partsOfToken: Int { LongWork.partsOfUnit / max(1, maximumTokens) }

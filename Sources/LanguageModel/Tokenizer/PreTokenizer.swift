@@ -21,6 +21,8 @@ public struct PreTokenizer: Hashable, Sendable {
     public static let individualDigits = PreTokenizer(digits: .individual, pattern: .gpt2)
     /// Qwen 2 and 3.
     public static let qwen2 = PreTokenizer(digits: .untouched, pattern: .qwen2)
+    /// Qwen3.5.
+    static let qwen35 = PreTokenizer(digits: .untouched, pattern: .qwen35)
     /// Llama 3.
     public static let llama3 = PreTokenizer(digits: .untouched, pattern: .llama3)
 
@@ -138,10 +140,13 @@ extension PreTokenizer {
     }
 
     private static func splitPattern(_ part: JSONValue, file: String) throws(TokenizerError) -> WordPattern {
-        guard part["behavior"]?.string == "Isolated", part["invert"]?.bool != true else {
+        // Our patterns match all of a text, so removing what does not match, as OLMo 2 does, gives the same words.
+        let isInverted = part["invert"]?.bool == true
+        guard part["behavior"]?.string == (isInverted ? "Removed" : "Isolated") else {
             throw .unsupported(
-                file: file, field: "pre_tokenizer.Split", found: "behavior \(part["behavior"]?.string ?? "missing") or invert",
-                supported: "Isolated, not inverted")
+                file: file, field: "pre_tokenizer.Split",
+                found: "behavior \(part["behavior"]?.string ?? "missing") with invert \(isInverted)",
+                supported: "Isolated, or Removed with invert")
         }
         guard let text = part["pattern"]?["Regex"]?.string, let pattern = WordPattern(rawValue: text) else {
             throw .unsupported(

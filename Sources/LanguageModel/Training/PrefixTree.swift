@@ -13,6 +13,12 @@ struct PrefixTree {
         let tokens: [Int32]
         /// The targets that its rows predict, of its own sequence and of later ones.
         var targets: [Target] = []
+
+        /// The same branch with the tokens before it, which it takes from the sequence that it leaves.
+        func whole(after sequence: [Int32]) -> Branch {
+            let moved = targets.map { Target(row: start + $0.row, token: $0.token, member: $0.member, offset: $0.offset) }
+            return Branch(start: 0, tokens: sequence.prefix(start) + tokens, targets: moved)
+        }
     }
 
     /// A token to be scored.
@@ -63,9 +69,16 @@ struct PrefixTree {
         let longest = branches.map { $0.start + $0.tokens.count }.max() ?? 0
         func emptyCache() -> KVCache { KVCache(transformer.cacheLayout, slots: 1, capacity: longest, pool: pool) }
         let (cache, base) = (emptyCache(), guidance.map { (guidance: $0, cache: emptyCache()) })
+        var last: [Int32] = []
         for group in Trainer.groups(Array(branches.indices), tokens: Trainer.tokensTogether, count: { branches[$0].tokens.count })
         where !Cancellation.isCancelled {
-            let own = group.map { branches[$0] }.filter { !$0.tokens.isEmpty }, tape = Tape(pool: pool, workers: workers)
+            let tape = Tape(pool: pool, workers: workers)
+            var own = group.map { branches[$0] }.filter { !$0.tokens.isEmpty }
+            // The cache has no recurrent states of the positions at which a pass branches off.
+            if transformer.architecture.isRecurrent, let first = own.first {
+                own[0] = first.whole(after: last)
+                last = own.reduce([]) { $0.prefix($1.start) + $1.tokens }
+            }
             let logprobs = own.isEmpty ? [] : Self.logprobs(of: own, after: cache, by: transformer, adapter: adapter, base: base, on: tape)
             record(own.flatMap(\.targets), logprobs, group.count)
         }

@@ -81,8 +81,10 @@ extension Transformer {
     /// The hidden states of some rows of a prefix tree, with the place of each wanted row among them.
     func hiddenStates(_ tape: Tape, of tree: PackedPrefixes, at wanted: [Int], adapter: LowRankAdapter?) -> (hidden: Tensor, rows: [Int]) {
         let kept = Set(wanted).sorted(), places = Dictionary(uniqueKeysWithValues: zip(kept, 0...))
-        let hidden = hiddenStates(tape, tokens: tree.tokens, positions: tree.positions, adapter: adapter, rows: kept.isEmpty ? nil : kept) {
-            [self] _, queries, keys, values in
+        let hidden = hiddenStates(
+            tape, tokens: tree.tokens, positions: tree.positions, adapter: adapter, rows: kept.isEmpty ? nil : kept,
+            recurrence: Recurrence(tree)
+        ) { [self] _, queries, keys, values in
             tape.attention(q: queries, k: keys.allColumns, v: values, headWidth: architecture.headWidth, tree: tree)
         }
         return (hidden, wanted.compactMap { places[$0] })

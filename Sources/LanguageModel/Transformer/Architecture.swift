@@ -51,6 +51,12 @@ public struct Architecture: Sendable, Hashable {
     public var blockAttention: [BlockAttention] = []
     /// How checkpoints name and store the arrays.
     public var checkpointStyle = CheckpointStyle.llama
+    /// How many of a head's first numbers are rotated, an even count; nil for all.
+    package var rotatedWidth: Int?
+    /// Whether each query head is followed by a gate of the same width, whose sigmoid multiplies the head's output.
+    package var gatesAttention = false
+    /// The sizes of the blocks with linear attention; nil if the family has none.
+    package var linearAttention: LinearAttention?
 
     /// A kind of norm of the residual stream.
     public enum Norm: Sendable, Hashable {
@@ -91,6 +97,15 @@ public struct Architecture: Sendable, Hashable {
         public var rotation: Rotation?
         /// How many positions a token attends over, its own among them; nil for all up to its own.
         public var window: Int?
+        /// Whether the block has linear attention instead.
+        package private(set) var isLinear = false
+
+        /// Linear attention, which has neither rotation nor window.
+        package static var linear: BlockAttention {
+            var attention = BlockAttention(rotation: nil)
+            attention.isLinear = true
+            return attention
+        }
 
         /// Attention of one kind.
         public init(rotation: Rotation?, window: Int? = nil) {
@@ -156,11 +171,28 @@ public struct Architecture: Sendable, Hashable {
     /// K·D.
     var keyWidth: Int { keyHeads * headWidth }
 
+    /// How many blocks have linear attention.
+    var linearBlocks: Int { blockAttention.prefix(layers).count(where: \.isLinear) }
+
+    /// Whether a sequence has recurrent states, which exist only for its last position: it can then neither be cut nor go back.
+    package var isRecurrent: Bool { linearBlocks > 0 }
+
     /// The most floats that a forward pass keeps of each token for the backward pass: of each block its input, fused projections,
     /// attention, gates, ups and their activations, and the input of each norm after a part of the block.
     package var activationsPerToken: Int {
         let stream = normPlacement == .before ? 2 * width : 4 * width
-        return layers * (stream + 2 * queryWidth + 2 * keyWidth + (activation.isGated ? 3 : 2) * feedForward) + 2 * width
+        let full = (gatesAttention ? 6 : 2) * queryWidth + 2 * keyWidth
+        let linear = linearAttention.map { shape(of: BlockLayers.linear.queryKeyValue).outputs + $0.activationsPerToken } ?? 0
+        let attention = (layers - linearBlocks) * full + linearBlocks * linear
+        return attention + layers * (stream + (activation.isGated ? 3 : 2) * feedForward) + 2 * width
+    }
+
+    /// The projections of a block.
+    func projections(ofBlock layer: Int) -> BlockLayers { attention(ofBlock: layer).isLinear ? .linear : checkpointStyle.blockLayers }
+
+    /// Whether an array holds the gains of a norm minus 1.
+    func isGainMinusOne(_ name: String) -> Bool {
+        norm == .rmsAroundOne && name.hasSuffix("norm.weight") && !name.hasSuffix(LinearAttention.Part.outputGain.rawValue)
     }
 
     /// How a block attends.
@@ -173,9 +205,7 @@ public struct Architecture: Sendable, Hashable {
 extension Architecture {
     /// Rows and columns of every matrix that a token passes through.
     package var matrices: [(outputs: Int, inputs: Int)] {
-        let inner = (activation.isGated ? 2 : 1) * feedForward
-        let block = [(queryWidth + 2 * keyWidth, width), (width, queryWidth), (inner, width), (width, feedForward)]
-        return (0..<layers).flatMap { _ in block } + [(vocabulary, width)]
+        (0..<layers).flatMap { projections(ofBlock: $0).all.map(shape) } + [(vocabulary, width)]
     }
 
     /// Operations that the products of one token take, forwards.
@@ -184,7 +214,9 @@ extension Architecture {
     }
 
     /// Operations that attention of one token over so many positions takes, forwards: scores and weighted values.
-    package func attentionOperations(positions: Double) -> Double { 4 * Double(layers) * Double(queryWidth) * positions }
+    package func attentionOperations(positions: Double) -> Double {
+        4 * Double(layers - linearBlocks) * Double(queryWidth) * positions + Double(linearBlocks) * (linearAttention?.operations ?? 0)
+    }
 
     /// How many numbers a model has.
     package var parameterCount: Int { Transformer.specifications(self).reduce(0) { $0 + $1.count } }
@@ -195,11 +227,20 @@ extension Architecture {
         guard parameterCount > limit else { return self }
         var small = self
         while small.vocabulary > 1_024 && small.vocabulary * small.width > limit / 4 { small.vocabulary /= 2 }
-        small.layers = 1
+        // Both kinds of attention stay, since an adapter may be of either.
+        let firstChange = blockAttention.prefix(layers).firstIndex { $0.isLinear != blockAttention[0].isLinear }
+        if let firstChange { small.blockAttention.insert(small.blockAttention.remove(at: firstChange), at: 0) }
+        let fewest = firstChange == nil ? 1 : 2
+        small.layers = fewest
         let narrowest = 32
         while small.parameterCount > limit / 2 && max(small.width, small.feedForward, small.queryWidth) > narrowest {
             small.width = min(small.width, max(narrowest, small.width / 2))
             small.feedForward = min(small.feedForward, max(narrowest, small.feedForward / 2))
+            if let linear = small.linearAttention {
+                let keyHeads = max(1, linear.keyHeads / 2)
+                small.linearAttention?.keyHeads = keyHeads
+                small.linearAttention?.valueHeads = keyHeads * linear.valueHeads / linear.keyHeads
+            }
             // As many queries to a key as before.
             let sharing = heads / keyHeads
             if small.keyHeads > 1 {
@@ -210,10 +251,11 @@ extension Architecture {
             }
             if small.heads == 1 && small.width <= narrowest && small.feedForward <= narrowest { break }
         }
-        let one = small.parameterCount
-        small.layers = 2
-        let block = max(1, small.parameterCount - one)
-        small.layers = min(layers, 1 + max(0, limit - one) / block)
+        guard layers > fewest else { return small }
+        let least = small.parameterCount
+        small.layers += 1
+        let block = max(1, small.parameterCount - least)
+        small.layers = min(layers, fewest + max(0, limit - least) / block)
         return small
     }
 }

@@ -8,6 +8,9 @@ public enum CheckpointStyle: Sendable, Hashable {
     /// The prefix of all names but the head's; checkpoints without a head may omit it.
     var prefix: String { self == .gpt2 ? "transformer." : "model." }
 
+    /// The prefix that replaces `prefix` in the checkpoint of a model that also sees images.
+    static let textPrefix = "model.language_model."
+
     /// The embedding table.
     var embedding: String { prefix + (self == .gpt2 ? "wte" : "embed_tokens") }
 
@@ -50,6 +53,8 @@ public enum CheckpointStyle: Sendable, Hashable {
         case (_, .queryKeyValue): "attn.c_attn"
         case (_, .query), (_, .key), (_, .value), (_, .attentionOutput): "self_attn.\(layer.rawValue)"
         case (_, .gate), (_, .up), (_, .down): "mlp.\(layer.rawValue)"
+        case (_, .linearQueryKeyValue), (_, .linearGate), (_, .linearRate), (_, .linearStep), (_, .linearOutput):
+            "linear_attn.\(layer.rawValue)"
         }
     }
 
@@ -89,9 +94,14 @@ extension BlockNorms: Sendable where Value: Sendable {}
 /// The linear layers of a block by the matrices that hold them.
 struct BlockLayers: Sendable {
     let queryKeyValue: [AdapterTarget]
-    let attentionOutput = [AdapterTarget.attentionOutput]
+    var attentionOutput = [AdapterTarget.attentionOutput]
     let gateUp: [AdapterTarget]
     let down = [AdapterTarget.down]
+
+    /// Those of a block with linear attention.
+    static let linear = BlockLayers(
+        queryKeyValue: [.linearQueryKeyValue, .linearGate, .linearRate, .linearStep], attentionOutput: [.linearOutput],
+        gateUp: [.gate, .up])
 
     /// All, in the order of the forward pass.
     var all: [[AdapterTarget]] { [queryKeyValue, attentionOutput, gateUp, down] }

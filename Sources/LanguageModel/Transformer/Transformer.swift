@@ -1,4 +1,3 @@
-public import Randomness
 public import Tensors
 
 /// A decoder-only transformer over flat parameters with the names of Hugging Face checkpoints.
@@ -27,6 +26,10 @@ public final class Transformer: Sendable {
         /// The gains of the query and key norms, if the architecture has them.
         let headGains: (queries: Tensor, keys: Tensor)?
         let rotary: RotaryTable
+        /// Its linear attention, which replaces rotation and softmax; nil if it has none.
+        let linear: LinearAttentionLayer?
+        /// Its index among the blocks with the same kind of attention, by which a cache finds it.
+        let cacheLayer: Int
         let attentionOutput: Projection
         let gateUp: Projection
         let down: Projection
@@ -41,7 +44,8 @@ public final class Transformer: Sendable {
 
     /// A decoder with zero weights, to be initialised or loaded; or one whose weights are frozen once they are loaded.
     public init(_ architecture: Architecture, frozen: FrozenForm? = nil, precision: Precision = .exact) {
-        let a = architecture, style = a.checkpointStyle, layers = style.blockLayers
+        let a = architecture
+        let style = a.checkpointStyle
         precondition(a.heads % a.keyHeads == 0, "\(a.heads) heads do not divide into \(a.keyHeads) key heads")
         self.architecture = a
         parameters = Parameters(Self.specifications(a), frozen: frozen, precision: precision)
@@ -53,27 +57,32 @@ public final class Transformer: Sendable {
         var tables: [Architecture.Rotation?: RotaryTable] = [:]
         func rotary(_ rotation: Architecture.Rotation?) -> RotaryTable {
             if let table = tables[rotation] { return table }
-            let table =
-                rotation.map { RotaryTable(positions: a.contextLength, headWidth: a.headWidth, theta: $0.theta, scaling: $0.scaling) }
-                ?? RotaryTable(withoutRotation: a.contextLength, headWidth: a.headWidth)
+            let frequencies = rotation.map { $0.scaling.frequencies(theta: $0.theta, headWidth: a.rotatedWidth ?? a.headWidth) }
+            let table = RotaryTable(positions: a.contextLength, headWidth: a.headWidth, frequencies: frequencies ?? [])
             tables[rotation] = table
             return table
         }
         blocks = (0..<a.layers).map { layer in
             let name = style.block(layer)
+            let layers = a.projections(ofBlock: layer)
+            let isLinear = a.attention(ofBlock: layer).isLinear
             func projection(_ targets: [AdapterTarget], _ bias: Architecture.Biases) -> Projection {
-                let first = name + style.name(of: targets[0]), rows = targets.reduce(0) { $0 + a.shape(of: $1).outputs }
+                let first = name + style.name(of: targets[0])
+                let shape = a.shape(of: targets)
                 return Projection(
-                    weight: parameters.tensor(first + ".weight", shape: [rows, a.shape(of: targets[0]).inputs]),
-                    bias: a.biases.contains(bias) ? vector(first + ".bias", rows) : nil)
+                    weight: parameters.tensor(first + ".weight", shape: [shape.outputs, shape.inputs]),
+                    bias: a.biases.contains(bias) ? vector(first + ".bias", shape.outputs) : nil)
             }
             return Block(
                 norms: style.norms(a.normPlacement).map { norm(name + $0) },
                 queryKeyValue: projection(layers.queryKeyValue, .queryKeyValue),
-                headGains: a.headGainWidths.map {
+                headGains: (isLinear ? nil : a.headGainWidths).map {
                     (vector(name + "self_attn.q_norm.weight", $0.queries), vector(name + "self_attn.k_norm.weight", $0.keys))
                 },
-                rotary: rotary(a.attention(ofBlock: layer).rotation), attentionOutput: projection(layers.attentionOutput, .attentionOutput),
+                rotary: rotary(a.attention(ofBlock: layer).rotation),
+                linear: (isLinear ? a.linearAttention : nil).map { LinearAttentionLayer($0, in: parameters, block: name) },
+                cacheLayer: (0..<layer).count { a.attention(ofBlock: $0).isLinear == isLinear },
+                attentionOutput: projection(layers.attentionOutput, .attentionOutput),
                 gateUp: projection(layers.gateUp, .feedForward), down: projection(layers.down, .feedForward))
         }
         embedding = parameters.tensor(style.embedding + ".weight", shape: [a.vocabulary, a.width])
@@ -96,10 +105,12 @@ public final class Transformer: Sendable {
     /// - Parameters:
     ///   - mixes: The adapters of single rows, whose updates follow that of `adapter`; only for a tape that does not record.
     ///   - rows: The rows to return, rising and at least one; all if nil. The others stop after the last block's attention.
+    ///   - recurrence: The order of the rows for linear attention; evaluated only if the model has any.
     func hiddenStates(
         _ tape: Tape, tokens: [Int32], positions: [Int32], adapter: LowRankAdapter? = nil, mixes: RowAdapters = RowAdapters(),
-        rows: [Int]? = nil, shift: Tensor? = nil, attend: @escaping Attend
+        rows: [Int]? = nil, shift: Tensor? = nil, recurrence: @autoclosure () -> Recurrence, attend: @escaping Attend
     ) -> Tensor {
+        let recurrence = architecture.isRecurrent ? recurrence() : nil
         var x_TC = embedded(tape, tokens, positions)
         // A leaf that is added to the embeddings gets their gradient, position by position.
         if let shift { x_TC = tape.add(x_TC, shift) }
@@ -109,7 +120,9 @@ public final class Transformer: Sendable {
         for layer in blocks.indices where !Cancellation.isCancelled {
             let wanted = layer == blocks.count - 1 ? rows : nil
             let block: (Tensor) -> Tensor = {
-                self.output(tape, ofBlock: layer, $0, positions: positions, adapter: adapter, mixes: mixes, rows: wanted, attend: attend)
+                self.output(
+                    tape, ofBlock: layer, $0, positions: positions, adapter: adapter, mixes: mixes, rows: wanted, recurrence: recurrence,
+                    attend: attend)
             }
             x_TC = blocks.count - layer > keptBlocks ? tape.checkpoint(x_TC, block) : block(x_TC)
         }
@@ -119,9 +132,8 @@ public final class Transformer: Sendable {
     /// The residual stream after one block, at `rows` or at all rows.
     private func output(
         _ tape: Tape, ofBlock layer: Int, _ input: Tensor, positions: [Int32], adapter: LowRankAdapter?, mixes: RowAdapters, rows: [Int]?,
-        attend: Attend
+        recurrence: Recurrence?, attend: Attend
     ) -> Tensor {
-        let a = architecture
         let block = blocks[layer]
         var mixes = mixes
         var x_TC = input
@@ -129,15 +141,12 @@ public final class Transformer: Sendable {
         func mixed(_ matrix: Int) -> [RowUpdates] { mixes.updates(ofMatrix: 4 * layer + matrix) }
         let h_TC = normalized(tape, x_TC, block.norms.beforeAttention)
         let qkv = tape.project(h_TC, block.queryKeyValue, update: update?.queryKeyValue, mixed: mixed(0))
-        let queries = scaled(tape, placed(tape, qkv.columns(0..<a.queryWidth), gain: block.headGains?.queries, block, positions))
-        var keys = placed(tape, qkv.columns(a.queryWidth..<a.queryWidth + a.keyWidth), gain: block.headGains?.keys, block, positions)
-        let values = qkv.columns(a.queryWidth + a.keyWidth..<a.queryWidth + 2 * a.keyWidth)
-        if parameters.precision == .fastest {
-            // A KV cache holds fp16, so every pass attends over these numbers.
-            keys = tape.roundedToHalf(keys)
-            tape.roundToHalf(values)
-        }
-        var attended = attend(layer, queries, keys, values)
+        var attended =
+            if let linear = block.linear, let recurrence {
+                linear.output(tape, of: qkv, along: recurrence, layer: block.cacheLayer, normEpsilon: architecture.normEpsilon)
+            } else {
+                softmaxAttention(tape, ofBlock: layer, qkv, positions: positions, attend: attend)
+            }
         if let rows {
             (attended, x_TC) = tape.keeping(rows, of: attended, x_TC)
             mixes = mixes.keeping(rows)
@@ -146,11 +155,48 @@ public final class Transformer: Sendable {
         let g_TC = normalized(tape, x_TC, block.norms.beforeFeedForward)
         let s_TF = activated(tape, tape.project(g_TC, block.gateUp, update: update?.gateUp, mixed: mixed(2)))
         x_TC = added(tape, s_TF, block.down, update?.down, mixed(3), block.norms.afterFeedForward, to: x_TC)
-        // A fifth of a block's activations; computing it again takes a hundredth of the products' time.
-        for tensor in [h_TC, queries, keys, g_TC] { tape.forget(tensor) }
+        // With queries and keys a fifth of a block's activations; computing it again takes a hundredth of the products' time.
+        for tensor in [h_TC, g_TC] { tape.forget(tensor) }
         // Another fifth, but with exponentials: worth it if the model is large, as those with adapters usually are.
         if sharesWeights || adapter != nil { tape.forget(s_TF) }
         return x_TC
+    }
+
+    /// The output [T, H·D] of a block's attention for projected rows: queries, perhaps with their gates, then keys and values.
+    private func softmaxAttention(_ tape: Tape, ofBlock layer: Int, _ qkv: Tensor, positions: [Int32], attend: Attend) -> Tensor {
+        let a = architecture
+        let block = blocks[layer]
+        let firstKey = a.shape(of: .query).outputs
+        /// The query heads, or their gates, of rows in which these alternate.
+        func alternate(from first: Int) -> Tensor {
+            tape.concatenating(stride(from: first, to: firstKey, by: 2 * a.headWidth).map { qkv.columns($0..<$0 + a.headWidth) })
+        }
+        let queryHeads = a.gatesAttention ? alternate(from: 0).allColumns : qkv.columns(0..<firstKey)
+        let queries = scaled(tape, placed(tape, queryHeads, gain: block.headGains?.queries, block, positions))
+        var keys = placed(tape, qkv.columns(firstKey..<firstKey + a.keyWidth), gain: block.headGains?.keys, block, positions)
+        let values = qkv.columns(firstKey + a.keyWidth..<qkv.width)
+        if parameters.precision == .fastest {
+            // A KV cache holds fp16, so every pass attends over these numbers.
+            keys = tape.roundedToHalf(keys)
+            tape.roundToHalf(values)
+        }
+        let attended = attend(layer, queries, keys, values)
+        for tensor in [queries, keys] { tape.forget(tensor) }
+        return a.gatesAttention ? tape.multiply(attended, tape.sigmoid(alternate(from: a.headWidth))) : attended
+    }
+
+    /// Heads whose rotated numbers begin their two halves, between which the kernels rotate; as they are if all numbers are rotated.
+    ///
+    /// Queries and keys get the same order, so their products do not change.
+    private func inHalves(_ tape: Tape, _ heads: Columns) -> Columns {
+        guard let rotated = architecture.rotatedWidth else { return heads }
+        let width = architecture.headWidth
+        let middle = (rotated + width) / 2
+        let order = [0..<rotated / 2, rotated..<middle, rotated / 2..<rotated, middle..<width]
+        let parts = stride(from: heads.start, to: heads.start + heads.width, by: width).flatMap { head in
+            order.map { heads.tensor.columns(head + $0.lowerBound..<head + $0.upperBound) }
+        }
+        return tape.concatenating(parts).allColumns
     }
 
     /// The embeddings of tokens, with those of their positions if these are learned.
@@ -190,8 +236,10 @@ public final class Transformer: Sendable {
 
     /// Query or key heads, rotated by their rows' positions and, if there is a gain, normalised before.
     private func placed(_ tape: Tape, _ heads: Columns, gain stored: Tensor?, _ block: Block, _ positions: [Int32]) -> Tensor {
+        let heads = inHalves(tape, heads)
         guard let stored else { return tape.rotate(heads, positions: positions, table: block.rotary) }
-        let gain = gain(tape, stored), epsilon = architecture.normEpsilon
+        let gain = inHalves(tape, gain(tape, stored).allColumns).tensor
+        let epsilon = architecture.normEpsilon
         guard architecture.normalizesRows else {
             return tape.normRotate(heads, gain: gain, epsilon: epsilon, positions: positions, table: block.rotary)
         }
@@ -208,8 +256,10 @@ public final class Transformer: Sendable {
     func hiddenStates(
         _ tape: Tape, tokens: [Int32], sequences: PackedSequences, adapter: LowRankAdapter? = nil, rows: [Int]? = nil, shift: Tensor? = nil
     ) -> Tensor {
-        hiddenStates(tape, tokens: tokens, positions: sequences.positions, adapter: adapter, rows: rows, shift: shift) {
-            [self] layer, queries, keys, values in
+        hiddenStates(
+            tape, tokens: tokens, positions: sequences.positions, adapter: adapter, rows: rows, shift: shift,
+            recurrence: Recurrence(sequences)
+        ) { [self] layer, queries, keys, values in
             tape.attention(
                 q: queries.allColumns, k: keys.allColumns, v: values, headWidth: architecture.headWidth, sequences: sequences,
                 window: architecture.attention(ofBlock: layer).window)
@@ -220,78 +270,14 @@ public final class Transformer: Sendable {
     func hiddenStates(
         _ tape: Tape, of pass: PackedBranches, cache: KVCache, adapter: LowRankAdapter?, mixes: RowAdapters = RowAdapters(), rows: [Int]
     ) -> Tensor {
-        hiddenStates(tape, tokens: pass.tokens, positions: pass.positions, adapter: adapter, mixes: mixes, rows: rows) {
-            [self] layer, queries, keys, values in
+        hiddenStates(
+            tape, tokens: pass.tokens, positions: pass.positions, adapter: adapter, mixes: mixes, rows: rows,
+            recurrence: pass.recurrence(keptIn: cache)
+        ) { [self] layer, queries, keys, values in
             tape.branchAttention(
-                q: queries, k: keys, v: values, cache: cache, layer: layer, pass: pass,
+                q: queries, k: keys, v: values, cache: cache, layer: blocks[layer].cacheLayer, pass: pass,
                 window: architecture.attention(ofBlock: layer).window)
         }
-    }
-}
-
-extension Transformer {
-    /// The arrays of a checkpoint, in memory order: those that are used as one matrix, or as one bias, follow each other.
-    static func specifications(_ a: Architecture) -> [ParameterSpecification] {
-        let style = a.checkpointStyle, norms = style.norms(a.normPlacement), layers = style.blockLayers
-        func matrix(_ name: String, _ rows: Int, _ columns: Int) -> ParameterSpecification {
-            ParameterSpecification(name, shape: [rows, columns], decays: true)
-        }
-        func vector(_ name: String, _ width: Int) -> ParameterSpecification {
-            ParameterSpecification(name, shape: [width], decays: false)
-        }
-        func norm(_ name: String) -> [ParameterSpecification] {
-            [vector(name + ".weight", a.width)] + (a.norm == .layer ? [vector(name + ".bias", a.width)] : [])
-        }
-        var all = [matrix(style.embedding + ".weight", a.vocabulary, a.width)]
-        if a.learnsPositions { all.append(matrix(style.positions + ".weight", a.contextLength, a.width)) }
-        for layer in 0..<a.layers {
-            let block = style.block(layer)
-            func blockNorm(_ name: String?) -> [ParameterSpecification] { name.map { norm(block + $0) } ?? [] }
-            /// Projections of the same input, their biases after their matrices.
-            func projections(_ targets: [AdapterTarget], _ bias: Architecture.Biases) -> [ParameterSpecification] {
-                let parts = targets.map { (name: block + style.name(of: $0), shape: a.shape(of: $0)) }
-                return parts.map { matrix($0.name + ".weight", $0.shape.outputs, $0.shape.inputs) }
-                    + (a.biases.contains(bias) ? parts.map { vector($0.name + ".bias", $0.shape.outputs) } : [])
-            }
-            all += blockNorm(norms.beforeAttention) + projections(layers.queryKeyValue, .queryKeyValue)
-            if let widths = a.headGainWidths {
-                all += [vector(block + "self_attn.q_norm.weight", widths.queries), vector(block + "self_attn.k_norm.weight", widths.keys)]
-            }
-            all +=
-                projections(layers.attentionOutput, .attentionOutput) + blockNorm(norms.afterAttention) + blockNorm(norms.beforeFeedForward)
-            all += projections(layers.gateUp, .feedForward) + projections(layers.down, .feedForward) + blockNorm(norms.afterFeedForward)
-        }
-        all += norm(style.finalNorm)
-        if !a.tiesHead { all.append(matrix("lm_head.weight", a.vocabulary, a.width)) }
-        return all
-    }
-
-    /// Random weights: normal with deviation 0.02, projections into the residual stream scaled by 1/√(2·layers) (GPT-2), gains 1,
-    /// biases 0.
-    public func initialize(_ seed: SeedTree) {
-        let residual = 1 / Double(2 * architecture.layers).squareRoot()
-        let residualNames = [AdapterTarget.attentionOutput, .down].map { architecture.checkpointStyle.name(of: $0) + ".weight" }
-        var offset = 0
-        for specification in parameters.specifications {
-            if specification.decays {
-                var generator = seed(named: specification.name).generator
-                let isResidual = residualNames.contains { specification.name.hasSuffix("." + $0) }
-                let deviation = 0.02 * (isResidual ? residual : 1)
-                parameters.storage.write((0..<specification.count).map { _ in Float(generator.normal() * deviation) }, at: offset)
-            } else {
-                let isZero = specification.name.hasSuffix(".bias") || architecture.norm == .rmsAroundOne
-                parameters.storage.write(Array(repeating: isZero ? 0 : 1, count: specification.count), at: offset)
-            }
-            offset += specification.count
-        }
-        parameters.didChange()
-    }
-}
-
-extension Architecture {
-    /// The widths of the gains that normalise queries and keys; nil if they are not normalised.
-    var headGainWidths: (queries: Int, keys: Int)? {
-        normalizesRows ? (queryWidth, keyWidth) : normalizesHeads ? (headWidth, headWidth) : nil
     }
 }
 
@@ -318,8 +304,11 @@ extension Transformer {
     /// A step reads all weights once and every row's keys and values: so many rows that the latter are the larger part, but not so many
     /// that they leave the caches without need. At least 8, even if their keys and values pass `cacheLimit`: fewer would read all
     /// weights for each token.
-    public func rowsTogether(capacity: Int) -> Int {
-        let slot = max(cacheBytes(ofRow: capacity), 1), balanced = 2 * parameters.count * MemoryLayout<Float>.size / slot
+    public func rowsTogether(capacity: Int) -> Int { rowsTogether(bytesOfRow: cacheBytes(ofRow: capacity)) }
+
+    func rowsTogether(bytesOfRow: Int) -> Int {
+        let slot = max(bytesOfRow, 1)
+        let balanced = 2 * parameters.count * MemoryLayout<Float>.size / slot
         return max(8, min(max(32, min(balanced, 96)), Self.cacheLimit / slot))
     }
 
@@ -328,20 +317,25 @@ extension Transformer {
     /// If products are a BLAS library's, a row's bits depend on its batch, which must not depend on cores.
     var sharesWeights: Bool { MatrixProduct.usesKernels && parameters.count >= WeightUse.uncached }
 
+    /// Whether a cached sequence can be continued from any of its positions, with the same bits, as prefix caches and drafts need.
+    var reusesPositions: Bool { MatrixProduct.usesKernels && !architecture.isRecurrent }
+
     /// How many sequences of at most so many positions `cores` continue at the same time.
-    public func rowsTogether(capacity: Int, cores: Cores) -> Int {
-        guard sharesWeights else { return rowsTogether(capacity: capacity) * cores.count }
-        let slot = max(cacheBytes(ofRow: capacity), 1)
+    public func rowsTogether(capacity: Int, cores: Cores) -> Int { rowsTogether(bytesOfRow: cacheBytes(ofRow: capacity), cores: cores) }
+
+    func rowsTogether(bytesOfRow: Int, cores: Cores) -> Int {
+        guard sharesWeights else { return rowsTogether(bytesOfRow: bytesOfRow) * cores.count }
+        let slot = max(bytesOfRow, 1)
         // Keys and values take no more memory than weights in fp32, unless that were too few rows to be worth reading the weights for.
         return max(Self.fewestRows, min(parameters.count * MemoryLayout<Float>.size / slot, Self.mostRows))
     }
 
     /// How many of the longest prompts have their keys and values within 2 GiB, or the size of the weights in fp32; at least one.
-    func rowsFitting(prompts lengths: [Int]) -> Int {
+    func rowsFitting(prompts lengths: [Int], caches: Int = 1) -> Int {
         var room = max(Self.promptCacheLimit, parameters.count * MemoryLayout<Float>.size)
         var rows = 0
         for length in lengths.sorted(by: >) {
-            room -= cacheBytes(ofRow: length)
+            room -= cacheBytes(ofRow: length, caches: caches)
             if room < 0 { break }
             rows += 1
         }
@@ -352,13 +346,18 @@ extension Transformer {
     private static let fewestRows = 16
     private static let mostRows = 128
 
-    /// The bytes that the keys and values of a sequence of so many positions take: half as many at the fastest precision.
+    /// The bytes of a cached sequence of so many positions: keys and values, which the fastest precision halves, and recurrent states.
     public func cacheBytes(ofRow capacity: Int) -> Int { cacheLayout.bytes(ofSlot: capacity) }
 
-    /// The form of its keys and values in a cache.
+    /// The same in several caches together, as under guidance.
+    func cacheBytes(ofRow capacity: Int, caches: Int) -> Int { cacheBytes(ofRow: caches * capacity) + (caches - 1) * cacheBytes(ofRow: 0) }
+
+    /// The form of its keys, values and states in a cache.
     var cacheLayout: KVCache.Layout {
         let a = architecture
-        return KVCache.Layout(layers: a.layers, keyHeads: a.keyHeads, headWidth: a.headWidth, precision: parameters.precision)
+        return KVCache.Layout(
+            layers: a.layers - a.linearBlocks, keyHeads: a.keyHeads, headWidth: a.headWidth, precision: parameters.precision,
+            states: a.linearAttention?.stateLayout(layers: a.linearBlocks))
     }
 }
 

@@ -10,6 +10,7 @@ package struct PackedBranches: Sendable {
         let runs: [KVCache.Placement]
         /// How many positions it has in common with the branch before it.
         let shared: Int
+        let isKept: Bool
     }
 
     /// Some rows of a branch: with one query head, the smallest piece of work.
@@ -52,12 +53,19 @@ package struct PackedBranches: Sendable {
         for offset in stride(from: 0, to: rows.count, by: Self.rowsOfTile) {
             tiles.append(Tile(branch: branches.count, rows: rows.dropFirst(offset).prefix(Self.rowsOfTile), start: start + offset))
         }
-        branches.append(Branch(slot: slot, cached: runs[0].start, runs: runs, shared: parent == nil ? 0 : start))
+        branches.append(Branch(slot: slot, cached: runs[0].start, runs: runs, shared: parent == nil ? 0 : start, isKept: isKept))
         if isKept { for run in runs { keep(run) } }
         tokens += own
         positions += Int32(start)..<Int32(start + own.count)
         longest = max(longest, start + own.count)
         return rows
+    }
+
+    /// The pass as recurrent layers read it; no branch may begin in its slot.
+    package func recurrence(keptIn cache: KVCache) -> Recurrence {
+        precondition(branches.allSatisfy { $0.cached == 0 }, "a slot has no states of its earlier positions")
+        let paths = branches.map { Recurrence.Branch(path: $0.runs.flatMap(\.rows), first: $0.shared, slot: $0.isKept ? $0.slot : nil) }
+        return Recurrence(paths, keptIn: cache)
     }
 
     private mutating func keep(_ run: KVCache.Placement) {

@@ -184,6 +184,13 @@ extension Tape {
 }
 
 extension Tape {
+    /// log(1 + e^x), element by element, without overflow.
+    package func softplus(_ x: Tensor) -> Tensor {
+        map(x, { max($0, 0) + log1p(Foundation.exp(-abs($0))) }, slope: { x, _ in 1 / (1 + Foundation.exp(-x)) })
+    }
+}
+
+extension Tape {
     /// The hyperbolic tangent, element by element.
     ///
     /// Returns the shape of `x`.

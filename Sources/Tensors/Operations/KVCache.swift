@@ -4,6 +4,8 @@ import CKernels
 ///
 /// Keys lie in panels of 32 positions, [slot][layer][key head][capacity/32][D][32], values as [slot][layer][key head][capacity][D]:
 /// the data that one head of one row reads is contiguous. Only one pass at a time may write to a cache.
+///
+/// Recurrent layers have one state for each slot instead, that after its last position.
 package final class KVCache: Sendable {
     /// The keys and values of one position in all blocks: their sizes and number type.
     package struct Layout: Sendable, Hashable {
@@ -12,14 +14,26 @@ package final class KVCache: Sendable {
         let headWidth: Int
         /// Whether the numbers are fp16, not fp32.
         let isHalf: Bool
+        /// The states of recurrent layers, which `layers` does not count; nil if there are none.
+        let states: Recurrence.Layout?
 
         /// The layout of a model's keys and values at a precision.
-        package init(layers: Int, keyHeads: Int, headWidth: Int, precision: Precision) {
-            (self.layers, self.keyHeads, self.headWidth, isHalf) = (layers, keyHeads, headWidth, precision == .fastest)
+        package init(layers: Int, keyHeads: Int, headWidth: Int, precision: Precision, states: Recurrence.Layout? = nil) {
+            self.layers = layers
+            self.keyHeads = keyHeads
+            self.headWidth = headWidth
+            isHalf = precision == .fastest
+            self.states = states
         }
 
-        /// The bytes of a slot of so many positions, keys and values together.
-        package func bytes(ofSlot capacity: Int) -> Int { 2 * layers * keyHeads * bytes(ofHead: capacity) }
+        /// The bytes of a slot of so many positions: keys, values and states.
+        package func bytes(ofSlot capacity: Int) -> Int { 2 * bytes(ofKeys: capacity) + stateFloats * MemoryLayout<Float>.size }
+
+        /// The bytes of a slot's keys, or of its values.
+        func bytes(ofKeys capacity: Int) -> Int { layers * keyHeads * bytes(ofHead: capacity) }
+
+        /// The floats of a slot's states.
+        var stateFloats: Int { states.map { $0.layers * $0.floatsOfLayer } ?? 0 }
 
         /// The bytes of one head's keys, or of its values.
         func bytes(ofHead capacity: Int) -> Int { KVCache.paneled(capacity) * headWidth * (isHalf ? 2 : 4) }
@@ -43,6 +57,8 @@ package final class KVCache: Sendable {
     }
 
     /// A copy of so many positions in all blocks; it overwrites the keys up to the end of the target's last panel.
+    ///
+    /// States are copied too, so with them a copy must be of a whole sequence.
     package typealias Copy = (count: Int, source: Region, target: Region)
 
     /// The positions of a panel of keys.
@@ -54,7 +70,7 @@ package final class KVCache: Sendable {
     package let slots: Int
     /// The most positions of each.
     package let capacity: Int
-    /// All keys, then all values.
+    /// All keys, then all values, then all states.
     private let storage: Storage
 
     /// An empty cache.
@@ -76,8 +92,23 @@ package final class KVCache: Sendable {
     /// One key head of a slot in a block.
     func head(_ head: Int, layer: Int, slot: Int) -> KVHead {
         let offset = index(ofHead: head, layer: layer, slot: slot) * layout.bytes(ofHead: capacity)
-        let keys = unsafe UnsafeMutableRawPointer(storage.base) + offset, values = unsafe keys + slots * layout.bytes(ofSlot: capacity) / 2
+        let keys = unsafe UnsafeMutableRawPointer(storage.base) + offset
+        let values = unsafe keys + slots * layout.bytes(ofKeys: capacity)
         return unsafe KVHead(keys: keys, values: values, width: layout.headWidth, isHalf: layout.isHalf)
+    }
+
+    /// The matrices of a slot in a recurrent layer, which begin its state.
+    func matrices(layer: Int, slot: Int) -> UnsafeMutablePointer<Float> {
+        guard let states = layout.states, (0..<states.layers).contains(layer), (0..<slots).contains(slot) else {
+            preconditionFailure("the state of layer \(layer) in slot \(slot) is outside the cache")
+        }
+        let first = 2 * slots * layout.bytes(ofKeys: capacity) / MemoryLayout<Float>.size
+        return unsafe storage.base + first + slot * layout.stateFloats + layer * states.floatsOfLayer
+    }
+
+    /// The last inputs of a slot's convolution in a recurrent layer.
+    func history(layer: Int, slot: Int) -> UnsafeMutablePointer<Float> {
+        unsafe matrices(layer: layer, slot: slot) + (layout.states?.matrixFloats ?? 0)
     }
 
     /// Whether so many positions of a slot are inside the cache.
@@ -120,6 +151,13 @@ extension Tape {
                     target.cache.head(head, layer: layer, slot: target.slot).dropFirst(target.start)
                         .copy(count, from: source.cache.head(head, layer: layer, slot: source.slot).dropFirst(source.start))
                 }
+            }
+        }
+        guard layout.stateFloats > 0 else { return }
+        share(copies.count) { items in
+            for (_, source, target) in copies[items] {
+                unsafe target.cache.matrices(layer: 0, slot: target.slot)
+                    .update(from: source.cache.matrices(layer: 0, slot: source.slot), count: layout.stateFloats)
             }
         }
     }

@@ -39,6 +39,12 @@ extension Tape {
         return y
     }
 
+    /// RMS norm of each head with a shared gain [D], where D is even.
+    package func headNorm(_ x: Columns, gain: Tensor, epsilon: Float) -> Tensor {
+        let table = RotaryTable(withoutRotation: 1, headWidth: gain.count)
+        return normRotate(x, gain: gain, epsilon: epsilon, positions: Array(repeating: 0, count: x.tensor.rows), table: table)
+    }
+
     /// Rotation of each head by its row's position, without a norm: queries and keys of Qwen2, Llama and Mistral.
     ///
     /// `x`: columns of [T, …] that hold whole heads; `positions`: [T]; returns [T, heads · D].
@@ -117,21 +123,22 @@ public final class RotaryTable: Sendable {
     }
 
     /// Angles position · θ^(−2i/D), scaled, computed in double precision.
-    public init(positions: Int, headWidth: Int, theta: Double, scaling: RotaryScaling = .none) {
+    public convenience init(positions: Int, headWidth: Int, theta: Double, scaling: RotaryScaling = .none) {
+        self.init(positions: positions, headWidth: headWidth, frequencies: scaling.frequencies(theta: theta, headWidth: headWidth))
+    }
+
+    /// Angles of zero, which leave their input unchanged.
+    public convenience init(withoutRotation positions: Int, headWidth: Int) {
+        self.init(positions: positions, headWidth: headWidth, frequencies: [])
+    }
+
+    /// Angles by the radians for each position of a head's first pairs; its other pairs are not rotated.
+    package init(positions: Int, headWidth: Int, frequencies: [Double]) {
         // The kernel's backward pass holds one head on the stack: WIDEST_HEAD in norm.h.
         precondition(headWidth % 2 == 0 && headWidth <= 512, "a rotary head needs an even width of at most 512, not \(headWidth)")
         self.positions = positions
         self.headWidth = headWidth
-        frequencies = scaling.frequencies(theta: theta, headWidth: headWidth)
-        filled = Mutex(Rows(count: 0, cosines: Storage(count: 0), sines: Storage(count: 0)))
-    }
-
-    /// Angles of zero, which leave their input unchanged.
-    public init(withoutRotation positions: Int, headWidth: Int) {
-        precondition(headWidth % 2 == 0 && headWidth <= 512, "a rotary head needs an even width of at most 512, not \(headWidth)")
-        self.positions = positions
-        self.headWidth = headWidth
-        frequencies = Array(repeating: 0, count: headWidth / 2)
+        self.frequencies = frequencies + Array(repeating: 0, count: headWidth / 2 - frequencies.count)
         filled = Mutex(Rows(count: 0, cosines: Storage(count: 0), sines: Storage(count: 0)))
     }
 

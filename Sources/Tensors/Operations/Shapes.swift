@@ -153,25 +153,34 @@ extension Tape {
     ///
     /// A part without columns adds none; infinite and NaN pass through. The same tensor may appear more than once.
     public func concatColumns(_ parts: [Tensor]) -> Tensor {
-        let T = parts.first?.rows ?? 0, width = parts.reduce(0) { $0 + $1.width }
-        precondition(!parts.isEmpty, "nothing to lay beside each other")
+        let T = parts.first?.rows ?? 0
         precondition(parts.allSatisfy { $0.shape.count == 2 && $0.rows == T }, "concatColumns of shapes \(parts.map(\.shape))")
-        let y = make([T, width], requiresGradient: parts.contains(where: \.requiresGradient))
-        var start = 0
-        for part in parts {
-            let C = part.width
-            for row in 0..<T { unsafe (y.base + row * width + start).update(from: part.base + row * C, count: C) }
-            start += C
+        return concatenating(parts.map(\.allColumns))
+    }
+
+    /// A copy of some columns, in this order, of one or more tensors with the same number of rows.
+    package func concatenating(_ parts: [Columns]) -> Tensor {
+        precondition(!parts.isEmpty, "nothing to lay beside each other")
+        let T = parts[0].tensor.rows
+        let width = parts.reduce(0) { $0 + $1.width }
+        precondition(parts.allSatisfy { $0.tensor.rows == T }, "columns of shapes \(parts.map(\.tensor.shape))")
+        let y = make([T, width], requiresGradient: parts.contains(where: \.tensor.requiresGradient))
+        unsafe compute(y) { y in
+            var start = 0
+            for part in parts {
+                let source = StridedRows(part)
+                for row in 0..<T { unsafe (y + row * width + start).update(from: source[row, 0], count: part.width) }
+                start += part.width
+            }
         }
         unsafe record(y) { [self] dy in
             var start = 0
             for part in parts {
-                let C = part.width
-                if wantsGradient(part) {
-                    let dPart = unsafe zeroedGradient(of: part)
-                    for row in 0..<T { unsafe ck_add(C, dy + row * width + start, dPart + row * C) }
+                if wantsGradient(part.tensor) {
+                    let dPart = unsafe StridedRows(base: zeroedGradient(of: part.tensor) + part.start, stride: part.stride)
+                    for row in 0..<T { unsafe ck_add(part.width, dy + row * width + start, dPart[row, 0]) }
                 }
-                start += C
+                start += part.width
             }
         }
         return y

@@ -63,7 +63,7 @@ struct LowRankAdapterTests {
         arguments: ToyAdapter.configurations.map { ($0, ToyFamily.qwen3) }
             + [
                 (ToyAdapter.configurations[0], .biased), (ToyAdapter.withHead, .llama3), (ToyAdapter.configurations[0], .gpt2),
-                (ToyAdapter.configurations[0], .gemma3),
+                (ToyAdapter.configurations[0], .gemma3), (ToyAdapter.configurations[0], .qwen35),
             ])
     func gradient(configuration: AdapterConfiguration, family: ToyFamily) {
         let transformer = ToyTransformer.make(vocabulary: 23, tiesHead: false, family: family)

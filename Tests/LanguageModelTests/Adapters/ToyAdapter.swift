@@ -25,6 +25,7 @@ enum ToyAdapter {
             ]
             configuration.targets = Set(configuration.targets.map { instead[$0] ?? $0 })
         }
+        if transformer.architecture.isRecurrent { configuration.targets.formUnion([.linearQueryKeyValue, .linearStep, .linearOutput]) }
         let adapter = LowRankAdapter(transformer.architecture, configuration)
         var generator = SeedTree(root: seed)("adapter").generator
         adapter.parameters.storage.write((0..<adapter.parameters.count).map { _ in Float(deviation * generator.normal()) })

@@ -75,6 +75,16 @@ struct TemplateLayoutTests {
         #expect(throws: ConversationError.noTemplate(format: "template")) { _ = try ConversationFormat(named: "template", template: nil) }
     }
 
+    @Test("auto switches thinking off if the prompt would end within it, but not in the export of a run that thinks")
+    func openThoughts() throws {
+        let opening = Self.thinking + "{%- if add_generation_prompt and enable_thinking is not false %}{{- '<think>\\n' }}{%- endif %}"
+        #expect(try encoder(opening).format.name == "template-no-think")
+        #expect(try spelled(encoder(opening).prompt(for: "x")).hasSuffix("<think></think>"))
+        #expect(try spelled(encoder(opening, named: "template").prompt(for: "x")).hasSuffix("<think>\n"))
+        let exported = try encoder(opening, named: "template-think").standaloneTemplate()
+        #expect(try encoder(exported.text).format.name == "template")
+    }
+
     @Test("a dialogue goes on with the tokens that were sampled")
     func dialogue() throws {
         let encoder = try encoder(Self.thinking)

@@ -10,7 +10,7 @@ import Testing
 struct GGUFTests {
     /// A file with the arrays of a toy transformer, and how a converter would have changed them.
     private static func file(_ transformer: Transformer, architecture: String, turnsHeads: Bool = false) -> GGUFBytes {
-        let a = transformer.architecture, names = Transformer.namesInGGUF(a)
+        let a = transformer.architecture
         var file = GGUFBytes()
         file.add("general.architecture", .text(architecture))
         let sizes = [
@@ -28,7 +28,8 @@ struct GGUFTests {
         file.add("tokenizer.ggml.token_type", .integers([3] + bytes.map { _ in 1 } + [1]))
         file.add("tokenizer.ggml.merges", .texts(["a b"]))
         file.add("tokenizer.ggml.eos_token_id", .unsigned(0))
-        for specification in transformer.parameters.specifications {
+        for array in GGUFArray.all(of: a, as: architecture) {
+            let specification = array.specification
             let start = transformer.parameters.offset(of: specification.name)
             var floats = transformer.parameters.storage.read(start..<start + specification.count)
             if turnsHeads && (specification.name.contains("q_proj") || specification.name.contains("k_proj")) {
@@ -38,7 +39,7 @@ struct GGUFTests {
                     floats.replaceSubrange(row * columns..<(row + 1) * columns, with: rows[source * columns..<(source + 1) * columns])
                 }
             }
-            file.add(names[specification.name] ?? "", shape: specification.shape, floats: floats)
+            file.add(array.name, shape: specification.shape, floats: floats)
         }
         return file
     }

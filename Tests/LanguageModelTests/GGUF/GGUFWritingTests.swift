@@ -20,10 +20,13 @@ struct GGUFWritingTests {
             merges: [],
             addedTokens: marks.enumerated().map { AddedToken(id: Int32($0), content: $1, isSpecial: true) },
             parts: TokenizerParts(preTokenizer: .gpt2))
-        let configuration = try ModelConfiguration(
+        var configuration = try ModelConfiguration(
             modelType: type, vocabularySize: 264, hiddenSize: 32, intermediateSize: 24, layers: 2, attentionHeads: 4,
             keyValueHeads: type == "gpt2" ? 4 : 2, headDimension: 8, ropeScaling: scaling, maxPositions: 64, tiesWordEmbeddings: true,
             attentionBias: bias, eosTokenIDs: [0], blockKinds: blocks, queryScalar: type == "gemma3_text" ? 8 : nil)
+        if configuration.linearAttention != nil {
+            configuration.linearAttention = LinearAttention(keyHeads: 2, valueHeads: 4, keyHeadWidth: 8, valueHeadWidth: 8, taps: 4)
+        }
         let transformer = Transformer(Architecture(configuration))
         transformer.initialize(SeedTree(root: 1))
         let model = ModelDirectory(
@@ -39,7 +42,7 @@ struct GGUFWritingTests {
         let llama3 = RotaryScaling.llama3(factor: 4, lowFrequencyFactor: 1, highFrequencyFactor: 2, originalPositions: 32)
         let (metadata, transformer) = try Self.model(
             type, scaling: ["llama": llama3, "mistral": .linear(factor: 2)][type] ?? .none, bias: type == "llama",
-            blocks: type == "gemma3_text" ? [.sliding, .full] : nil)
+            blocks: ["gemma3_text": [.sliding, .full], "qwen3_5_text": [.linear, .full]][type])
         let folder = try TemporaryFolder(), url = folder.file("toy.gguf")
         try GGUFConversion(metadata).write(transformer, named: "toy", precision: precision, to: url)
         let read = try withExtendedLifetime(folder) { try ModelDirectory(url) }

@@ -39,7 +39,7 @@ struct DrafterTests {
         return steps
     }
 
-    @Test("drafts change no bit of a sample, in any family", arguments: ToyFamily.allCases, Precision.allCases)
+    @Test("drafts change no bit of a sample, in any family that has them", arguments: ToyFamily.withoutStates, Precision.allCases)
     func sameSamples(family: ToyFamily, precision: Precision) throws {
         let transformer = try ToyTransformer.frozen(family, precision: precision)
         let adapter = ToyAdapter.make(transformer)

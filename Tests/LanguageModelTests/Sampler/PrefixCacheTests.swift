@@ -40,7 +40,8 @@ struct PrefixCacheTests {
         return (sequences, completions)
     }
 
-    @Test("an episode of several turns reads each token once, with the same results", arguments: ToyFamily.allCases, Precision.allCases)
+    @Test(
+        "an episode of several turns reads each token once, with the same results", arguments: ToyFamily.withoutStates, Precision.allCases)
     func episodes(family: ToyFamily, precision: Precision) throws {
         let transformer = try ToyTransformer.frozen(family, precision: precision), adapter = ToyAdapter.make(transformer)
         let plain = Self.sampler(transformer, adapter: adapter, bytes: 0), expected = Self.play(by: plain)
@@ -51,6 +52,13 @@ struct PrefixCacheTests {
             #expect(Self.play(by: sampler).completions == expected.completions)
             #expect(sampler.prefixes.statistics.computed == once)
         }
+    }
+
+    @Test("a model with recurrent states keeps nothing between calls, and shares an instruction within one")
+    func recurrent() {
+        let sampler = Self.sampler(ToyTransformer.make(family: .qwen35))
+        for _ in 0..<2 { Self.sample((1...4).map { Self.tokens(40, 0) + Self.tokens(6, $0) }, by: sampler, tokens: 1) }
+        #expect(sampler.prefixes.statistics.computed == 2 * (40 + 4 * 6) && sampler.prefixes.bytes == 0)
     }
 
     @Test("an instruction is read once, within a call and over calls", arguments: [ToyFamily.qwen3, .gemma3], [5, 32, 45])

@@ -13,7 +13,7 @@ enum ToyTransformer {
             vocabulary: vocabulary, width: width, feedForward: feedForward, layers: layers, heads: heads, keyHeads: keyHeads,
             headWidth: headWidth,
             rotaryScaling: family.scaling, contextLength: contextLength, tiesHead: tiesHead,
-            normalizesHeads: family == .qwen3 || family == .gemma3, biases: family.biases)
+            normalizesHeads: [.qwen3, .gemma3, .qwen35].contains(family), biases: family.biases)
         family.shape(&architecture)
         let transformer = Transformer(architecture)
         var generator = SeedTree(root: 5).generator
@@ -48,11 +48,14 @@ enum ToyTransformer {
 
 /// What sets open models apart.
 enum ToyFamily: CaseIterable {
-    case qwen3, qwen2, llama3, biased, gpt2, gemma3, smolLM3, olmo2
+    case qwen3, qwen2, llama3, biased, gpt2, gemma3, smolLM3, olmo2, qwen35
+
+    /// Those that can continue a cached sequence from any position.
+    static let withoutStates = allCases.filter { $0 != .qwen35 }
 
     var biases: Architecture.Biases {
         switch self {
-        case .qwen3, .llama3, .gemma3, .smolLM3, .olmo2: []
+        case .qwen3, .llama3, .gemma3, .smolLM3, .olmo2, .qwen35: []
         case .qwen2: .queryKeyValue
         case .biased, .gpt2: [.queryKeyValue, .attentionOutput, .feedForward]
         }
@@ -60,7 +63,7 @@ enum ToyFamily: CaseIterable {
 
     var scaling: RotaryScaling {
         switch self {
-        case .qwen3, .qwen2, .gpt2, .gemma3, .smolLM3, .olmo2: .none
+        case .qwen3, .qwen2, .gpt2, .gemma3, .smolLM3, .olmo2, .qwen35: .none
         case .llama3: .llama3(factor: 4, lowFrequencyFactor: 1, highFrequencyFactor: 4, originalPositions: 32)
         case .biased: .linear(factor: 2)
         }
@@ -81,6 +84,14 @@ enum ToyFamily: CaseIterable {
             a.blockAttention = alternating(.init(rotation: .init(theta: 100), window: 13), .init(rotation: rotation))
         case .smolLM3: a.blockAttention = alternating(.init(rotation: nil), .init(rotation: rotation))
         case .olmo2: (a.normPlacement, a.normalizesRows) = (.after, true)
+        case .qwen35:
+            a.norm = .rmsAroundOne
+            // A head's output passes near zero, where a norm with the usual epsilon is too steep for finite differences.
+            a.normEpsilon = 0.01
+            a.gatesAttention = true
+            a.rotatedWidth = 4
+            a.linearAttention = LinearAttention(keyHeads: 2, valueHeads: 4, keyHeadWidth: 6, valueHeadWidth: 18, taps: 4)
+            a.blockAttention = alternating(.linear, .init(rotation: rotation))
         }
     }
 }
