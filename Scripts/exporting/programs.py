@@ -76,9 +76,11 @@ def serving(words: list[object], port: int, ready: str, env: dict[str, str] | No
             process.wait()
 
 
-def ours(program: str, store: Path, run_id: str, conversations: list[Conversation], limit: int) -> list[Answer]:
+def ours(program: str, store: Path | None, name: str, conversations: list[Conversation], limit: int) -> list[Answer]:
+    """The answers of a run in a store, or without a store those of a model."""
     port, answers = free_port(), []
-    with serving([program, "serve", run_id, "--store", store, "--name", "m", "--listen", port], port, "/v1/models") as url:
+    place: list[object] = ["--store", store] if store else []
+    with serving([program, "serve", name, *place, "--name", "m", "--listen", port], port, "/v1/models") as url:
         for asked in conversations:
             body = asked | {"model": "m", "temperature": 0, "max_tokens": limit, "return_token_ids": True}
             reply = request(url + "/v1/chat/completions", body)

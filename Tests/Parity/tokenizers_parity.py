@@ -94,8 +94,8 @@ def byte_level(rng, corpus, pre, **options):
     return tokenizer
 
 
-def split(pattern):
-    return pre_tokenizers.Sequence([pre_tokenizers.Split(Regex(pattern), "isolated"),
+def split(pattern, behavior="isolated", invert=False):
+    return pre_tokenizers.Sequence([pre_tokenizers.Split(Regex(pattern), behavior, invert),
                                     pre_tokenizers.ByteLevel(add_prefix_space=False, use_regex=False)])
 
 
@@ -205,6 +205,7 @@ FAMILIES = {
     "metaspace-never": lambda rng, corpus: metaspace(rng, corpus, "never", True, decoder=decoders.Metaspace(prepend_scheme="never")),
     "unknown-fused": lambda rng, corpus: metaspace(rng, corpus, "always", False, fallback=False),
     "unknown": lambda rng, corpus: metaspace(rng, corpus, "always", True, fallback=False, fuse_unk=False),
+    "olmo2": lambda rng, corpus: byte_level(rng, corpus, split(LLAMA3, "removed", invert=True)),
 }
 
 

@@ -50,6 +50,7 @@ struct BPETokenizerMalformedTests {
                 #"{"type":"Sequence","pretokenizers":[{"type":"Split","pattern":{"Regex":"\\d"},"behavior":"Isolated","invert":false}]}"#,
                 #"\d"#
             ),
+            (["pre_tokenizer"], #"{"type":"Split","behavior":"Removed","invert":false}"#, "behavior Removed with invert false"),
             (["decoder"], #"{"type":"Sequence","decoders":[{"type":"Fuse"},{"type":"CTC"}]}"#, "CTC"),
             (["decoder"], #"{"type":"Fuse"}"#, "Sequence"),
             (["normalizer"], #"{"type":"Replace","pattern":{"Regex":"a+"},"content":"a"}"#, "a+"),

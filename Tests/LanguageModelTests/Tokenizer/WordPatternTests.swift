@@ -1,5 +1,6 @@
 import Randomness
 import Testing
+import Texts
 
 @testable import LanguageModel
 
@@ -61,6 +62,18 @@ struct WordPatternTests {
             let expected: [String] = text.matches(of: regex).map { String(text.unicodeScalars[$0.range]) }
             try #require(words(text, PreTokenizer(digits: .untouched, pattern: pattern)) == expected, "\(text.debugDescription)")
         }
+    }
+
+    @Test("a Split that removes all but its matches, as OLMo 2's does, is the one that isolates them")
+    func invertedSplit() throws {
+        let usual = String(decoding: PreTokenizer.llama3.json.text(pretty: false), as: UTF8.self)
+        let inverted = usual.replacing("Isolated", with: "Removed").replacing(/"invert": ?false/, with: #""invert": true"#)
+        let json = try JSONValue.read(Array(inverted.utf8))
+        #expect(inverted != usual)
+        #expect(
+            try PreTokenizer(
+                json: json, isByteLevel: true, normalizer: Normalizer(json: .null, file: "tokenizer.json"), file: "tokenizer.json")
+                == .llama3)
     }
 
     @Test("classes are the Unicode properties that the patterns name")

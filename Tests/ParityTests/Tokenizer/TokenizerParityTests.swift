@@ -9,7 +9,7 @@ struct TokenizerParityTests {
         "give the same ids for 2,400 texts, and the same texts for ids",
         arguments: [
             "gpt2", "smollm", "smollm2", "qwen2", "llama3", "llama2", "flags", "metaspace-first", "metaspace-always-split",
-            "metaspace-never", "unknown-fused", "unknown", "qwen35", "o200k",
+            "metaspace-never", "unknown-fused", "unknown", "qwen35", "o200k", "olmo2",
         ])
     func family(name: String) throws {
         let folder = try #require(Parity.folder(of: "tokenizers"))
