@@ -58,8 +58,9 @@ extension LowRankAdapter {
                 remedy: "use the model that it was trained on" + (peft.base.map { ", which it calls '\($0.shown)'" } ?? ""))
         }
         let first = root + architecture.checkpointStyle.block(0).dropLast(2)
+        let stored = storedNames(in: weights)
         let blocks = Set(
-            storedNames(in: weights).keys.compactMap { name in
+            stored.keys.compactMap { name in
                 name.hasPrefix(first) ? Int(name.dropFirst(first.count).prefix { $0 != "." }) : nil
             })
         if let last = blocks.max(), last >= architecture.layers { throw refuse("a block \(last)", "\(architecture.layers), from 0 on") }
@@ -73,7 +74,9 @@ extension LowRankAdapter {
             let name = root + architecture.paths(of: target)[0]
             // The factors' other side is the rank, which is compared once the configuration is known.
             for (factor, side, ours, what) in [(Self.first, 1, inputs, "inputs"), (Self.second, 0, outputs, "outputs")] {
-                guard let shape = try shape(of: name + factor, in: weights), shape.count == 2, shape[side] != ours else { continue }
+                guard let array = stored[name + factor] else { continue }
+                let shape = try shape(of: array, in: weights)
+                guard shape.count == 2, shape[side] != ours else { continue }
                 throw refuse("\(shape[side]) \(what) of \(target.rawValue)", "\(ours)")
             }
         }
@@ -166,13 +169,12 @@ extension LowRankAdapter {
 
     /// A file's names by ours; they differ if the adapter was trained on the text part of a model that also sees images.
     private static func storedNames(in weights: SafetensorsFile) -> [String: String] {
-        let pairs = weights.tensorNames.map { ($0.replacing(CheckpointStyle.textPrefix, with: CheckpointStyle.llama.prefix), $0) }
+        let pairs = weights.tensorNames.map { (CheckpointStyle.inDecoder($0), $0) }
         return Dictionary(pairs) { first, _ in first }
     }
 
-    private static func shape(of array: String, in weights: SafetensorsFile) throws(AdapterError) -> [Int]? {
-        guard let stored = storedNames(in: weights)[array] else { return nil }
-        do { return try weights.info(stored).shape } catch { throw .weights(error) }
+    private static func shape(of array: String, in weights: SafetensorsFile) throws(AdapterError) -> [Int] {
+        do { return try weights.info(array).shape } catch { throw .weights(error) }
     }
 
     /// The arrays of a file that repeat the model's head or embedding table.

@@ -215,7 +215,7 @@ extension AdapterConfiguration {
             self.init(rank: file.rank, alpha: file.alpha, targets: AdapterTarget.allOfBlocks, stabilizesRank: file.stabilizesRank)
             self = fitted(to: architecture)
             return
-        case .names(let list): names = list.map { $0.replacing(CheckpointStyle.textPrefix, with: CheckpointStyle.llama.prefix) }
+        case .names(let list): names = list.map(CheckpointStyle.inDecoder)
         case .pattern(let pattern):
             let there = Set(arrays)
             names = layers.flatMap { architecture.paths(of: $0) }.filter { there.contains(LowRankAdapter.first(ofLayerAt: $0)) }

@@ -11,7 +11,7 @@ struct GGUFArray {
     /// The same for columns.
     private var column: ((Int) -> Int)?
 
-    /// What a file stores for one of our numbers x.
+    /// The stored form of a weight x.
     private enum Numbers {
         /// x.
         case same

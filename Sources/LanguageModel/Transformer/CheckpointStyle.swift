@@ -11,6 +11,9 @@ public enum CheckpointStyle: Sendable, Hashable {
     /// The prefix that replaces `prefix` in the checkpoint of a model that also sees images.
     static let textPrefix = "model.language_model."
 
+    /// A name from such a model as its decoder alone has it; other names stay as they are.
+    static func inDecoder(_ name: String) -> String { name.replacing(textPrefix, with: llama.prefix) }
+
     /// The embedding table.
     var embedding: String { prefix + (self == .gpt2 ? "wte" : "embed_tokens") }
 
@@ -98,7 +101,7 @@ struct BlockLayers: Sendable {
     let gateUp: [AdapterTarget]
     let down = [AdapterTarget.down]
 
-    /// Those of a block with linear attention.
+    /// The projections of a block with linear attention.
     static let linear = BlockLayers(
         queryKeyValue: [.linearQueryKeyValue, .linearGate, .linearRate, .linearStep], attentionOutput: [.linearOutput],
         gateUp: [.gate, .up])
