@@ -236,7 +236,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// Refuses arguments that are out of range, or would have no effect.
     private func validate() throws {
-        try Self.check(seconds: seconds)
+        try TimeLimit.check(seconds)
         try harness?.validate()
         let counts = 1...1_000_000_000_000
         try checkRanges([
@@ -269,18 +269,6 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         try await environment.shelf().fetch([name, teacher], environment: environment)
         watch = Stopwatch(clock: environment.world.clock, from: before)
         return name
-    }
-
-    private static let mostSeconds = 30 * 86_400.0
-
-    /// Refuses a time limit that is out of range.
-    static func check(seconds: Double) throws(BadInput) {
-        guard seconds > 0 && seconds <= mostSeconds else { throw BadInput("--time must be above zero and at most 30 days, such as 20m") }
-    }
-
-    /// A value of `--time` above the least seconds, since the next measurement may come out a little slower.
-    static func advisedTime(least: Double) -> String {
-        least < 75 ? "\(Int((1.3 * least / 5).rounded(.up)) * 5)s" : "\(Int((1.3 * least / 60).rounded(.up)))m"
     }
 
     /// The model for a time limit on this many cores: the largest of a family that can train on about 300,000 tokens in that time.

@@ -59,7 +59,7 @@ final class Improver {
         planner.choosesByValidation = true
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
-            let enough = ImprovementRequest.advisedTime(least: least)
+            let enough = TimeLimit.advised(least: least)
             throw BadInput(
                 "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows "
                     + "and be tested on this machine; give it at least --time \(enough), or \(cheaper)")

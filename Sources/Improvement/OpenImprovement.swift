@@ -296,13 +296,3 @@ final class OpenImprovement {
         return try withExtendedLifetime(lock) { try folder.publish(result) }
     }
 }
-
-/// The seconds that an improvement has spent, over all its resumptions.
-struct Stopwatch: Sendable {
-    private let clock: any WorldClock
-    private let start: Duration
-
-    init(clock: any WorldClock, from seconds: Double = 0) { (self.clock, start) = (clock, clock.monotonic() - .seconds(seconds)) }
-
-    var seconds: Double { (clock.monotonic() - start) / .seconds(1) }
-}

@@ -1,5 +1,4 @@
 import Autodidact
-import Backends
 import Composition
 import Foundation
 import LanguageModel
@@ -24,37 +23,6 @@ struct StagePlan: Sendable, Hashable, Codable {
     struct Ceilings: Sendable, Hashable, Codable {
         var search: Spending
         var gate: Spending
-    }
-}
-
-/// The choices that follow from the model: adapter, learning rate and batch.
-struct TrainingDefaults: Sendable, Hashable {
-    /// Settings of every stage.
-    let settings: [String: String]
-    /// The learning rate for imitation.
-    let rate: Double
-    let batch: Int
-
-    /// An adapter on all matrices of the blocks.
-    static let adapter = ["adapter.rank": "16", "adapter.alpha": "32"]
-    /// Below this number of weights an adapter saves nothing, and all weights are trained.
-    static let smallestAdapted = 1 << 24
-
-}
-
-extension TrainingDefaults {
-    /// The defaults for a policy that was opened with an adapter, or without one.
-    init(for policy: any Policy, hasAdapter: Bool) {
-        guard let embedded = policy as? EmbeddedPolicy else {
-            // A training service has its own adapter, and each step costs a round trip.
-            (settings, rate, batch) = ([:], 4e-4, 32)
-            return
-        }
-        let width = Double(embedded.model.transformer.architecture.width)
-        settings = (hasAdapter ? Self.adapter : [:]).merging(["training.sharesPrefixes": "true"]) { $1 }
-        // The form is that of the Tinker cookbook's rule for LoRA, with an exponent between those that it gives for Llama and Qwen.
-        rate = hasAdapter ? 5e-4 * pow(2_000 / width, 0.55) : 1e-3
-        batch = 8
     }
 }
 
@@ -164,7 +132,7 @@ struct StagePlanner: Sendable {
         plan.settings["evaluation.samplesPerProblem"] =
             stages.isEmpty || kind == .preferences || plan.evaluation < 2 * laterGateSeconds(samples: 4) ? "1" : "4"
         if choosesByValidation {
-            plan.settings.merge(Self.choice) { $1 }
+            plan.settings.merge(TrainingDefaults.choice) { $1 }
             if endsLoops { plan.settings[PenaltyChoice.settingKey] = "\(PenaltyChoice.candidate)" }
             // Exact matches must not overrule the primary measure.
             plan.settings["gate.greedyLevel"] = "0"
@@ -179,9 +147,6 @@ struct StagePlanner: Sendable {
         if stages.isEmpty && plan.recipe == SFT.card.slug { plan.settings.merge(higherRate(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
-
-    /// The settings by which greedy answers on the held-out rows choose a stage; a few rows could not prove its gain.
-    private static let choice = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
 
     /// The settings that halve an adapter's batches while the time allows fewer than 200 steps.
     ///
@@ -224,7 +189,7 @@ struct StagePlanner: Sendable {
 
     /// The settings by which given answers continue a result, as measured by Scripts/bench-continuing.
     private var continuation: [String: String] {
-        var settings = Self.choice
+        var settings = TrainingDefaults.choice
         if isPlayed { return settings }
         // New rows get three fifths of the batches, but none is drawn more than twenty times as often as an old one.
         let weight = 20 * Double(given - rehearsed)

@@ -33,7 +33,16 @@ public struct OwnUse: Sendable, Hashable, Encodable {
         /// Its effect, in a few words.
         public let purpose: String
 
-        package init(_ words: String, _ purpose: String) { (line, self.purpose) = ("autodidact " + words, purpose) }
+        package init(_ words: String, _ purpose: String) {
+            line = Self.line(of: words)
+            self.purpose = purpose
+        }
+
+        /// The command line of some arguments; a run on the user's model gets a time limit, since the defaults suit only `seedling`.
+        static func line(of words: String) -> String {
+            let isFitted = words.hasPrefix("run ") && !words.contains("--verifier vote:")
+            return "autodidact " + (isFitted ? words.replacing("--model DIR", with: "--model DIR --time 20m") : words)
+        }
     }
 
     /// The commands, in the order in which they can be run; empty if no file can serve.
@@ -142,7 +151,9 @@ extension SystemEntry {
         let rows: OwnUse.Rows =
             needs.contains(.choices) ? .choices : needs.contains(.steps) ? .workedSolutions : needs.contains(.levels) ? .levels : .answers
         let own = "\(rows.options) --model DIR", run = "run \(R.card.slug) \(own)", writesNotes = recipe is any NoteRecipe.Type
-        let purpose = writesNotes ? "improve the prompt on your rows; --model may be openai+URL#MODEL" : "train your model on your rows"
+        let purpose =
+            writesNotes
+            ? "improve the prompt on your rows; without --time, --model may be openai+URL#MODEL" : "train your model on your rows"
         var commands: [OwnUse.Command] = R.preferences == .given ? [] : [.init(run, purpose)]
         if R.preferences?.mayBeGiven == true {
             commands.append(.init("\(run) --preferences pairs.jsonl", "learn from your preferences; the gate measures on your rows"))

@@ -198,10 +198,11 @@ extension CommandLineTests {
             let generations = recipe is any SeededPreferenceRecipe.Type ? "2" : "1"
             // These are refused if they are stated for a task without turns, or for goals without recorded episodes.
             let unused = words.contains("--env") ? "recipe.demonstrations=" : "recipe.bonusSteps="
+            let stated = words.filter { $0.hasPrefix("recipe.") }.map { (word: String) in "\(word.prefix { $0 != "=" })=" }
             // So few retries of `seedling` succeed on these rows that a predictor of them has too few cases for the gate.
             let gate = words[1] == "surgical-feedback" ? ["--no-gate"] : []
             return tokens + gate + ["--generations", generations, "--set"]
-                + (try smallest(of: recipe, after: implied).filter { !$0.hasPrefix(unused) })
+                + (try smallest(of: recipe, after: implied).filter { !$0.hasPrefix(unused) && !stated.contains(where: $0.starts(with:)) })
                 + ["evaluation.problems=10", "evaluation.sealedProblems=4"]
                 + (recipe is any NoteRecipe.Type ? [] : ["evaluation.samplesPerProblem=2"])
         }
@@ -220,6 +221,8 @@ extension CommandLineTests {
             // Twice, since one count may be the bound of another.
             for _ in 0..<2 {
                 for (key, value) in counts(in: try tree.resolved(), prefix: "") {
+                    // A count that is not stated would grow with the time limit.
+                    if lowered[key] == nil { lowered[key] = value }
                     for size in [8, 4] where size < value {
                         var tried = tree
                         try tried.apply("\(key)=\(size)")

@@ -6,6 +6,7 @@ package struct GenerationContext: Sendable {
     package var peers: [any TrainablePolicy] = []
     package var material: [SourcePassage] = []
     package var preferences: [GivenPreference] = []
+    package var training = TrainingSettings()
     /// The snapshot from which the policy's latest training started; nil stands for the base.
     package var previous: PolicySnapshot?
     /// The mean length of the last generation's episodes, in tokens; nil if unknown.
@@ -25,6 +26,7 @@ package struct GenerationContext: Sendable {
         peers = loop.peers
         material = loop.material
         preferences = loop.preferences
+        training = loop.settings.training
         earlierLength = standing.metrics.meanLength
         run = (loop: loop, standing: standing)
     }
@@ -44,7 +46,7 @@ package struct GenerationContext: Sendable {
             base: base, budget: recipe.budget(ofGeneration: number, stepsPerEpisode: 1), evaluationProblems: evaluationProblems,
             preferences: preferences, protecting: run?.loop.protected ?? [], usage: recipe.usage(of: family),
             history: { try await self.episodes(of: $0) }, previous: { try await self.previousSnapshot() }, earlierLength: earlierLength,
-            training: run?.loop.settings.training ?? TrainingSettings(), timeBudget: run?.loop.timeBudget, meter: meter, events: events)
+            training: training, timeBudget: run?.loop.timeBudget, meter: meter, events: events)
         await workshop.equip(companions: shelf, teacher: teacher)
         try await workshop.equip(peers: peers, material: material)
         return workshop

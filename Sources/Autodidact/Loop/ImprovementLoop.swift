@@ -27,6 +27,8 @@ public struct ImprovementLoop: Sendable {
     let events: @Sendable (LoopEvent) -> Void
     /// Shortens the generation to fit a time limit; it needs `evaluation.stopsEarly`, which writes the manifest last.
     package var timeBudget: TimeBudget?
+    /// Called after each commit; returns the run's number of generations, which it must have recorded as the setting `generations`.
+    package var pace: (@Sendable () throws -> Int)?
     /// Evaluations of earlier runs on the same task, for a run with `evaluation.stopsEarly`.
     package var evaluations = EvaluationCache()
     /// The model whose verified answers the recipe may ask for (`Workshop.teacherAnswers`); set the same one to resume a run.
@@ -105,8 +107,10 @@ public struct ImprovementLoop: Sendable {
 
     private func finish(_ course: RunExecution, from start: CommittedState) async throws -> RunSummary {
         var standing = start
-        while standing.generations < settings.generations {
-            standing = try await course.generation(after: standing)
+        var total = settings.generations
+        while standing.generations < total {
+            standing = try await course.generation(after: standing, of: total)
+            if let pace { total = try pace() }
         }
         return try await course.seal(standing)
     }

@@ -52,10 +52,10 @@ struct RunExecution: Sendable {
         return next
     }
 
-    /// One generation: improve, evaluate, decide, commit.
-    func generation(after standing: CommittedState) async throws -> CommittedState {
+    /// One of `total` generations: improve, evaluate, decide, commit.
+    func generation(after standing: CommittedState, of total: Int) async throws -> CommittedState {
         let spentBefore = meter.spent.seconds
-        let (workshop, candidate) = try await train(after: standing)
+        let (workshop, candidate) = try await train(after: standing, of: total)
         let isUnchanged = candidate.weightsHash == standing.incumbent.weightsHash
         // If the gate stopped early, the baseline covers only the problems that it needed.
         let count = standing.baseline.outcomes.count
@@ -81,11 +81,12 @@ struct RunExecution: Sendable {
         try checkHeldOut()
         let base = try await snapshot(), spentBefore = meter.spent.seconds
         let unmeasured = evaluator.evaluation(of: [], samples: [], greedy: [], split: .heldOut, weightsHash: base.weightsHash).result
-        let (workshop, candidate) = try await train(after: CommittedState(base: base, baseline: unmeasured))
+        let (workshop, candidate) = try await train(after: CommittedState(base: base, baseline: unmeasured), of: 1)
         let (before, after) = try await evaluateUntilDecided(base, candidate)
         try await restore(base)
         let baseline = try await withSkills(before)
-        let standing = try await open(try loop.timeBudget?.recorded(in: manifest) ?? manifest, base: base, baseline: baseline)
+        let decided = try loop.timeBudget.map { try manifest.recording($0.counts) } ?? manifest
+        let standing = try await open(decided, base: base, baseline: baseline)
         try await restore(candidate)
         return try await commit(candidate, of: workshop, evaluation: try await withSkills(after), after: standing, spentBefore: spentBefore)
     }
@@ -143,10 +144,10 @@ struct RunExecution: Sendable {
     }
 
     /// Lets the recipe improve the incumbent; the policy is left at the candidate.
-    private func train(after standing: CommittedState) async throws -> (workshop: Workshop, candidate: PolicySnapshot) {
+    private func train(after standing: CommittedState, of total: Int) async throws -> (workshop: Workshop, candidate: PolicySnapshot) {
         let number = standing.generations + 1
         try Task.checkCancellation()
-        loop.events(.generationStarted(number: number, of: loop.settings.generations))
+        loop.events(.generationStarted(number: number, of: total))
         try await restore(standing.incumbent)
         enter(round: number)
         if let allowance = loop.timeBudget?.allowance { allowance.meter.ceiling = allowance.search }

@@ -3,8 +3,8 @@ import Texts
 
 /// A time limit that is converted into counts while a run of one generation is in progress.
 ///
-/// This is the only place in which a clock decides anything. Each decision is the value of a setting, and the run's manifest is written
-/// with these values. A run with the same settings and no time budget therefore ends with the same weights.
+/// Only here and in `ImprovementLoop.pace` does a clock decide anything in a run. Each decision is the value of a setting, and the
+/// run's manifest is written with these values. A run with the same settings and no time budget therefore ends with the same weights.
 package final class TimeBudget: Sendable {
     /// Seconds for sampling and training.
     let training: Double
@@ -69,16 +69,19 @@ package final class TimeBudget: Sendable {
 
     /// Records the value that a setting needs for the run to repeat without a clock.
     func fix(_ key: String, at count: Int) { fixed.withLock { $0[key] = count } }
+}
 
-    /// The manifest with the decided counts in its settings.
-    func recorded(in manifest: RunManifest) throws -> RunManifest {
+extension RunManifest {
+    /// The manifest with counts that a clock has decided in its settings, by key.
+    package func recording(_ counts: [String: Int]) throws -> RunManifest {
         func setting(_ path: ArraySlice<String>, to count: Int, in node: JSONNode?) -> JSONNode {
             guard let name = path.first else { return .number("\(count)") }
             guard case .object(var members)? = node else { preconditionFailure("the settings have no group for '\(name)'") }
             members[name] = setting(path.dropFirst(), to: count, in: members[name])
             return .object(members)
         }
-        var (manifest, settings) = (manifest, try JSONNode.read(manifest.settings, keepsNumbers: true))
+        var manifest = self
+        var settings = try JSONNode.read(manifest.settings, keepsNumbers: true)
         for (key, count) in counts { settings = setting(key.split(separator: ".").map(String.init)[...], to: count, in: settings) }
         manifest.settings = settings.text
         return manifest

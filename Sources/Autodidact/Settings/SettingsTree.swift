@@ -1,4 +1,4 @@
-import Texts
+package import Texts
 
 public import struct Foundation.Data
 
@@ -313,7 +313,7 @@ extension JSONNode {
     }
 
     /// Every node that is not an object, with its dotted path, sorted by path.
-    func leaves(prefix: String = "") -> [(key: String, node: JSONNode)] {
+    package func leaves(prefix: String = "") -> [(key: String, node: JSONNode)] {
         guard case .object(let members) = self else { return [(prefix, self)] }
         return members.sorted { $0.key < $1.key }.flatMap { $1.leaves(prefix: prefix.isEmpty ? $0 : prefix + "." + $0) }
     }

@@ -20,6 +20,12 @@ struct RunCommand: AsyncParsableCommand {
     @OptionGroup(title: "Monitoring") var log: LogOptions
     @OptionGroup(title: "Monitoring") var metrics: MetricsOptions
 
+    @Option(
+        help: ArgumentHelp(
+            "Fit adapter, rates and sizes to this time, such as 90s, 20m or 1h30m. (default: the recipe's own, which suit seedling)",
+            valueName: "time"), transform: TimeOptions.seconds)
+    var time: Double?
+
     @Option(help: ArgumentHelp("Write the figures of each generation into this folder, for TensorBoard.", valueName: "dir"))
     var tensorboard: String?
 
@@ -44,6 +50,7 @@ struct RunCommand: AsyncParsableCommand {
     /// The request, in which the file of answers is a setting, so that the run records it.
     private func request() throws -> RunRequest {
         var request = try options.requestWithAdapters()
+        request.seconds = time
         if let answers { request.settings.append("recipe.answers=" + (try OutputPath.file(answers, for: "--answers")).path) }
         return request
     }
@@ -66,7 +73,7 @@ struct RunCommand: AsyncParsableCommand {
             tell(of: setup)
             let observe = try environment.recording(setup.manifest.runID, then: observation?.begin(setup))
             let summary = try await perform(setup, clock: world.clock, observe: observe)
-            try show(summary, of: setup.manifest, in: setup.store)
+            try show(summary, of: try setup.finalManifest(), in: setup.store)
         }
         guard let resume else {
             func openStore() throws -> RunStore { try options.parentRun == nil ? store.open(in: world) : store.openExisting(in: world) }

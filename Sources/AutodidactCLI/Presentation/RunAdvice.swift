@@ -48,12 +48,15 @@ extension Advice {
         return right >= leastRight ? nothingWrong(right, manifest) : nothingPromoted(records, manifest)
     }
 
-    /// A pointer to `improve` for a run on a task file that is expected to take an hour or more; nil for other runs.
+    /// The remedies for a run that is expected to take an hour or more; nil for other runs.
     static func timeLimit(for manifest: RunManifest, seconds: Double) -> String? {
-        guard seconds >= 3600, let file = manifest.taskFile else { return nil }
+        guard seconds >= 3600 else { return nil }
+        // A vote cannot be fitted to a time limit.
+        let option = manifest.votedBy == nil ? "; --time 20m fits it to a time limit" : ""
+        guard let file = manifest.taskFile else { return option }
         let harness = (file.harness?.options ?? []).map { CommandPlaces.option($0.name, $0.value) }.joined()
         let model = manifest.model.shellWord
-        return "; for a result within a time limit: 'autodidact improve \(file.path.shellWord + harness) --model \(model) --time 20m'"
+        return option + "; 'autodidact improve \(file.path.shellWord + harness) --model \(model) --time 20m' chooses a recipe for you"
     }
 
     /// A base that is right so often leaves next to nothing to learn, and less to prove.

@@ -83,7 +83,8 @@ extension ComposedRun {
         for trained: TrainedPolicy, digest: String?, in store: RunStore, host: ProgramHost, responder: () async throws -> any Policy
     ) async throws {
         guard let pending = task.pendingJudging else { return }
-        let (judging, evaluation) = (pending.source.settings, settings.evaluation)
+        let judging = form.judging
+        let evaluation = settings.evaluation
         var demand = PendingJudging.Demand(
             judges: [trained.policy], levels: settings.levels, counts: [.train: (judging.problems, 2)], question: judging.asked)
         demand.counts[.heldOut] = (evaluation.problems, settings.gate.enabled ? Gate(settings: settings.gate).fewestProblems(atLook: 1) : 1)

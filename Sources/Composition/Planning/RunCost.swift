@@ -107,7 +107,7 @@ public struct RunCost: Sendable, Encodable {
         self.init(run, sizes, budgets, vote: vote.map(Vote.init))
         let evaluation = run.settings.evaluation
         let evaluated =
-            max(Self.count(.heldOut, of: run), Self.count(.sealed, of: run), run.settings.retention.problems)
+            max(run.evaluated(.heldOut), run.evaluated(.sealed), run.settings.retention.problems)
             * (evaluation.samplesPerProblem + 1)
         megabytes =
             MemoryEstimate(run, budgets: budgets, evaluated: evaluated, policy: policy, speed: speed, tokensLearned: sizes.tokensLearned)
@@ -187,14 +187,6 @@ public struct RunCost: Sendable, Encodable {
         (1...run.settings.generations).map { run.recipe.budget(ofGeneration: $0, stepsPerEpisode: sizes.stepsPerEpisode) }
     }
 
-    /// The problems of a split that an evaluation reads.
-    private static func count(_ split: Split, of run: ComposedRun) -> Int {
-        let evaluation = run.settings.evaluation
-        return min(
-            split == .sealed ? evaluation.sealedProblems : evaluation.problems,
-            run.task.count(split, levels: run.settings.levels) ?? .max)
-    }
-
     private init(_ run: ComposedRun, _ sizes: EpisodeSizes, _ budgets: [GenerationBudget], vote: Vote?) {
         self.vote = vote
         let (settings, evaluation) = (run.settings, run.settings.evaluation)
@@ -207,7 +199,7 @@ public struct RunCost: Sendable, Encodable {
         stepsPerEpisode = sizes.stepsPerEpisode
         continuations = sum(\.continuations)
         writtenScores = sum(\.writtenScores)
-        let (heldOut, sealed) = (Self.count(.heldOut, of: run), Self.count(.sealed, of: run))
+        let (heldOut, sealed) = (run.evaluated(.heldOut), run.evaluated(.sealed))
         // The cost of a protected task is unknown without probing it, so its problems count as the run's own.
         let protected = settings.retention.tasks.count * settings.retention.problems
         let problemsRead = (heldOut + protected) * (generations + 1) + 2 * sealed

@@ -25,6 +25,8 @@ package struct ComposedRun: Sendable {
     package var teacherPlace: BackendSettings.Place?
     /// The backends of the peers; empty if none is named.
     var peerPlaces: [BackendSettings.Place] = []
+    /// The defaults that its caller added, such as protected tasks.
+    var callerDefaults: [String] = []
     /// The resolved tree as a manifest records it.
     package private(set) var settingsJSON: String
     /// Every key of the tree.

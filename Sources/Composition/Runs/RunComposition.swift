@@ -91,12 +91,12 @@ extension RunRequest {
     ///   - defaults: Assignments that hold unless the user chose otherwise.
     package func composed(
         programs host: ProgramHost, task opened: OpenedTask? = nil, preferences read: OpenedPreferences? = nil, parent: RunManifest? = nil,
-        defaults: [String] = []
+        defaults callerDefaults: [String] = []
     ) throws -> ComposedRun {
         let type = try recipeType(in: host)
         let (request, judging) = try judgingOptions(of: type)
         let given = try read ?? request.preferences.map { try OpenedPreferences($0, for: type) }
-        let defaults = try defaults + (host.pluginModel?.defaults(type, task.harness != nil) ?? [])
+        let defaults = try callerDefaults + (host.pluginModel?.defaults(type, task.harness != nil) ?? [])
         let opened = try opened ?? OpenedTask(request.task, programs: host)
         var changes = request.changes
         // A judge answers no requests, so it has no refusals to protect.
@@ -118,7 +118,8 @@ extension RunRequest {
             }
             changes.defaults.append("recipe." + assignment)
         }
-        let run = try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
+        var run = try ComposedRun(type, task: opened, preferences: given, parent: parent, changes: changes, programs: host)
+        run.callerDefaults = callerDefaults
         if notes != nil && (!run.writesNotes || parent != nil) {
             throw BadInput(
                 "--notes would have no effect: " + (parent == nil ? "recipe '\(type.card.slug)' trains weights" : "--from names the start"))
@@ -198,6 +199,7 @@ extension RunRequest {
             throw BadInput(
                 "run \(manifest.runID) was not created with \(name) \(value.shellWord); --resume cannot change that: leave it out")
         }
+        if seconds != nil { throw BadInput("--resume continues with the settings of run \(manifest.runID); leave --time out") }
         if notes != nil { throw BadInput("--resume continues with the notes of run \(manifest.runID); leave --notes out") }
         if let parentRun, manifest.parentRun?.hasPrefix(parentRun) != true {
             let base = manifest.parentRun.map { "from run \($0)" } ?? "without a parent run"

@@ -34,6 +34,8 @@ public struct RunRequest: Sendable, Hashable, Codable {
     public var settings: [String]
     /// Whether programs that the model writes run without a sandbox.
     public var isUnconfined: Bool
+    /// The time limit to which the settings that are not stated are fitted, not counting downloads; nil keeps their defaults.
+    public var seconds: Double?
     /// The assignments that follow from an exported model's card, unless the user chose otherwise.
     var modelDefaults: [String]?
 
@@ -128,7 +130,8 @@ public struct RunRequest: Sendable, Hashable, Codable {
             observe?(event)
             events(event)
         }
-        return (setup.manifest, try await setup.run(events: receive))
+        let summary = try await setup.run(events: receive)
+        return (try setup.finalManifest(), summary)
     }
 
     /// The arguments of `autodidact run` for the same run.
@@ -140,6 +143,7 @@ public struct RunRequest: Sendable, Hashable, Codable {
             ("--level-field", task.fields.level), ("--setup-field", task.fields.setup), ("--rubric", task.rubric),
             ("--maximum-tokens", task.maximumTokens.map { "\($0)" }), ("--preferences", preferences), ("--settings", settingsFile),
             ("--material", material), ("--test", task.test), ("--database", task.database), ("--kind", task.kind?.rawValue),
+            ("--time", seconds.map(TimeLimit.argument)),
         ]
         let options = own + (peers ?? []).map { ("--peer", $0) } + (task.harness?.options ?? []).map { ($0.name, $0.value) }
         var words = recipe.map { [$0] } ?? []

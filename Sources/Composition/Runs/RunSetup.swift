@@ -25,6 +25,8 @@ package struct RunSetup: Sendable {
     private let asking: RunAsking
     private let ledger: StoredLedger
     private let clock: any WorldClock
+    /// Fits the number of generations to a time limit; nil if the run has none, or states that number.
+    private let pace: GenerationPace?
     /// The answers of endpoints, if this run opened their file and removes it at its end.
     private let paidAnswers: AnswerFile?
 
@@ -63,10 +65,13 @@ package struct RunSetup: Sendable {
         let named = try await RunTeacher(request.teacher, environment: environment)
         var peers = try await RunPeers(request.peers ?? [], environment: environment)
         (asked.teacherPlace, asked.peerPlaces) = (named?.model.place, peers.places)
+        let fitter = try await RunFitter(request, as: asked, model: model, programs: programs)
+        asked = try request.adopting(try fitter?.modelSettings(for: asked), in: asked, programs: programs)
         trained = try await TrainedPolicy.of(
             asked, opened: opened, named: model, notebook: try request.notes.map(Notebook.init(file:)),
             environment: peers.environment(for: model, in: environment), host: programs)
         try await trained.decode(as: asked.settings.evaluation)
+        asked = try request.adopting(try fitter?.tokenLimit(for: asked, on: trained.policy), in: asked, programs: programs)
         asked = try request.fitting(asked, to: trained.policy, programs: programs)
         asking = try await RunAsking(for: asked.recipe, environment: environment)
         if let path = request.notes, let noted = trained.policy as? NotedPolicy {
@@ -95,14 +100,26 @@ package struct RunSetup: Sendable {
         // The voted task takes its form anew.
         if voted != nil { try await programs.prepare(backend: answered.backend) }
         let (policy, conversation) = (trained.policy, trained.conversation)
-        let responses = try await answered.gatherResponses(for: trained, in: store, host: programs)
         let chats = try await answered.protectsGeneralAnswers(of: policy, askedAs: conversation, tell: notify)
-        let protected =
+        var protected =
             answered.isJudging
             ? answered
             : try await request.protectingRefusals(in: answered, taught: trained.taughtTasks, programs: programs, chats: chats) {
                 try await policy.refusesHarm(askedAs: conversation, tell: notify)
             }
+        let evaluation = try await fitter?.evaluation(of: protected, by: policy)
+        protected = try request.adopting(evaluation?.settings, in: protected, programs: programs)
+        let responses = try await protected.gatherResponses(for: trained, in: store, host: programs)
+        var context = GenerationContext()
+        context.teacher = teacher
+        context.peers = peers.policies
+        context.material = material?.passages ?? []
+        var training: RunFitter.Training?
+        if let fitter, let evaluation {
+            training = try await fitter.training(of: protected, by: policy, beside: evaluation, in: context, asking: asking)
+        }
+        protected = try request.adopting(training?.settings, in: protected, programs: programs)
+        pace = training?.pace
         composed = try protected.resolved(conversation: conversation)
         if let note = composed.protectionNote(besides: answered) { notify(note) }
         if let note = composed.task.note(onInstruction: composed.settings.instruction) { notify(note) }
@@ -111,7 +128,7 @@ package struct RunSetup: Sendable {
             source = try parent?.manifest.modelSource ?? place.source()
             let parameters = (trained.policy as? EmbeddedPolicy)?.model.transformer.parameters.count ?? 0
             // A caller that brings its own policy plans its own time, and peers have speeds of their own.
-            if parameters > SpeedProbe.largestModel, opened == nil, peers.models.isEmpty {
+            if parameters > SpeedProbe.largestModel, opened == nil, fitter == nil, peers.models.isEmpty {
                 expected = try await RunCost(ofLarge: place, in: composed, cores: environment.cores, clock: world.clock)?.seconds
             }
         }
@@ -154,6 +171,7 @@ package struct RunSetup: Sendable {
         programs: ProgramHost, policy opened: TrainedPolicy? = nil, task openedTask: OpenedTask? = nil
     ) async throws {
         (manifest, self.store, clock, isResumed, expected) = (run.manifest, store, environment.world.clock, true, nil)
+        pace = nil
         if run.state == .finished { throw BadInput("run \(run.id) is already finished; start a new run") }
         try manifest.checkGateRules()
         var peers = try await RunPeers(of: manifest, named: request.peers, environment: environment)
@@ -214,8 +232,13 @@ package struct RunSetup: Sendable {
     /// Opens the file of the answers that endpoints gave to an interrupted attempt at the same run; nil if the caller has its own.
     private static func paidAnswers(of manifest: RunManifest, host: ProgramHost) throws -> AnswerFile? {
         guard let file = host.paidAnswers, !file.isOpen else { return nil }
-        let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, manifest.settings].joined(separator: "\n")
-        let count = try file.open(at: try AnswerFile.url(of: [manifest.model, manifest.teacher ?? ""], on: work))
+        func url(of manifest: RunManifest) throws -> URL {
+            let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, manifest.settings].joined(separator: "\n")
+            return try AnswerFile.url(of: [manifest.model, manifest.teacher ?? ""], on: work)
+        }
+        // A time limit changes the number of generations, so only files of earlier releases are named by it.
+        let earlier = try url(of: manifest)
+        let count = try file.open(at: SystemDisk().exists(earlier) ? earlier : try url(of: try manifest.recording(["generations": 1])))
         if count > 0 { host.environment.notify("note: \(counted(count, "paid answer")) of an interrupted attempt will be used again") }
         return file
     }
@@ -265,7 +288,19 @@ package struct RunSetup: Sendable {
             protecting: composed.protected, preferences: composed.preferences?.content.preferences ?? [], ledger: ledger, clock: clock,
             events: events)
         (loop.teacher, loop.peers, loop.material) = (teacher, peers.policies, material?.passages ?? [])
+        if let pace {
+            loop.pace = { [store, ledger] in
+                let total = pace.generations(after: try store.generations(of: ledger.runID))
+                try ledger.recordGenerations(total)
+                return total
+            }
+        }
         return loop
+    }
+
+    /// The manifest after the run, whose number of generations a time limit may have changed.
+    package func finalManifest() throws -> RunManifest {
+        pace == nil ? manifest : try manifest.recording(["generations": try store.generations(of: manifest.runID).count])
     }
 
     /// Runs to the end.

@@ -30,10 +30,7 @@ package struct SettingsChanges: Sendable {
     package func applied<Value>(to tree: SettingsTree<Value>) throws -> SettingsTree<Value> {
         var tree = tree
         for assignment in defaults { try tree.apply(assignment) }
-        if let file {
-            let content = Data(try InputFile(file, kind: "settings file").text(most: Self.mostBytes).utf8)
-            try tree.apply(contentsOfJSON: content, fileName: file)
-        }
+        if let file { try tree.apply(contentsOfJSON: Data(try Self.text(of: file).utf8), fileName: file) }
         var assigned: Set<String> = []
         for assignment in assignments {
             let key = Self.key(of: assignment)
@@ -47,6 +44,14 @@ package struct SettingsChanges: Sendable {
         return tree
     }
 
+    /// The keys that the file and the assignments set, even if only to their defaults.
+    func statedKeys() throws -> Set<String> {
+        let inFile = try file.map { try JSONNode.read(try Self.text(of: $0)).leaves().map(\.key) } ?? []
+        return Set(inFile + assignments.map(Self.key))
+    }
+
+    private static func text(of file: String) throws -> String { try InputFile(file, kind: "settings file").text(most: mostBytes) }
+
     /// The error with a remedy if an argument after `--set` is not an assignment; nil for other errors.
     private static func remedied(_ error: SettingsError) -> BadInput? {
         guard case .malformed(let word) = error else { return nil }
@@ -55,4 +60,9 @@ package struct SettingsChanges: Sendable {
             "\(error); --set takes all arguments up to the next option"
                 + (isRecipe ? ", so write the recipe '\(word)' before it" : ", so write other arguments before it"))
     }
+}
+
+extension [String: String] {
+    /// The settings as `key=value`, sorted.
+    package var assignments: [String] { map { "\($0)=\($1)" }.sorted() }
 }

@@ -80,7 +80,7 @@ public struct CompareRequest: Sendable, Hashable, Codable {
     package func run(environment: RunEnvironment, store: (_ creating: Bool) throws -> RunStore?) async throws -> CompareResult {
         try checkRanges([("tokens", tokens, Self.tokenRange), ("rows", rows, Self.rowRange), task.tokenLimit])
         if tokens != nil && seconds != nil { throw BadInput("--tokens takes the place of --time; give one of them") }
-        if let seconds { try ImprovementRequest.check(seconds: seconds) }
+        if let seconds { try TimeLimit.check(seconds) }
         let lineUp = try LineUp(self), plot = try output.map { path throws(BadInput) in try OutputPath.file(path, for: "--output") }
         try await environment.fetchJudge(of: task.verifier)
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
@@ -91,7 +91,7 @@ public struct CompareRequest: Sendable, Hashable, Codable {
     /// The arguments of `autodidact compare` for the same comparison.
     public var arguments: [String] {
         let options: [(name: String, value: String?)] = [
-            ("--time", seconds.map { "\(Int(min($0, 1e9).rounded(.up)))s" }), ("--tokens", tokens.map { "\($0)" }),
+            ("--time", seconds.map(TimeLimit.argument)), ("--tokens", tokens.map { "\($0)" }),
             ("--rows", rows.map { "\($0)" }), ("--test", test), ("--database", database), ("--instruction", instruction),
             ("--kind", kind?.rawValue), ("--level", levels.isEmpty ? nil : levels.map(String.init).joined(separator: ",")),
             ("--seed", seed == 1 ? nil : "\(seed)"), ("--critic", critic), ("--precision", precision?.rawValue), ("--output", output),

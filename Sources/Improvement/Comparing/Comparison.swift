@@ -182,7 +182,7 @@ final class Comparison {
             let all = least + mean * Double(contestants.count - ready.count - failures.count)
             throw BadInput(
                 "\(Figures.seconds(limit)) is too little to compare these with model '\(arena.modelName)' on this machine; give about "
-                    + "--time \(ImprovementRequest.advisedTime(least: all / plannedShare)) or more, or name fewer contestants or a smaller "
+                    + "--time \(TimeLimit.advised(least: all / plannedShare)) or more, or name fewer contestants or a smaller "
                     + "--model")
         }
         return (ready.sorted { $0.place < $1.place }.map { ($0.contestant, $0.demand) }, failures)

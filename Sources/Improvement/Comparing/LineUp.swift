@@ -25,7 +25,7 @@ struct LineUp {
 
     /// The only key of a run's settings that a contestant may have.
     static let generations = "generations"
-    static let recipePrefix = "recipe."
+    static let recipePrefix = RecipeSizing.prefix
 
     /// - Throws: `BadInput` or `SettingsError` for unknown names and keys, for fewer than two contestants, and for equal ones.
     init(_ request: CompareRequest) throws {
@@ -176,9 +176,4 @@ extension Recipe {
         try SettingsChanges(assignments: settings.assignments).applied(to: SettingsTree(defaults: SettingsOfRun<Settings>()))
             .keys.filter { settings[$0.key] != nil }.map { "\($0.key)=\($0.value)" }
     }
-}
-
-extension [String: String] {
-    /// The settings as `key=value`, sorted.
-    var assignments: [String] { map { "\($0)=\($1)" }.sorted() }
 }

@@ -16,7 +16,7 @@ extension ImprovementRequest {
             return (count * 11 / 10 / step + 1) * step
         }
         let options = [
-            seconds < least.seconds ? "--time \(Self.advisedTime(least: least.seconds))" : nil,
+            seconds < least.seconds ? "--time \(TimeLimit.advised(least: least.seconds))" : nil,
             budget.calls < least.calls ? "--calls \(rounded(least.calls))" : nil,
             budget.tokens < least.tokens ? "--tokens \(rounded(least.tokens))" : nil,
         ].compactMap(\.self)

@@ -60,6 +60,19 @@ extension RunStore {
         if replacesArtifacts { try removeForgottenFiles() }
     }
 
+    func recordGenerations(_ count: Int, of runID: String) throws(StoreError) {
+        try database.write("change the number of generations of run \(runID)") { db in
+            var run = try openRun(runID, in: db)
+            guard count >= run.generations else {
+                throw StoreError.contradiction(run: runID, reason: "it has more than \(count) generations already")
+            }
+            let manifest = try coding.value(RunManifest.self, from: run.manifest, record: "the manifest of run \(runID)")
+            run.manifest = try coding.text(of: try manifest.recording(["generations": count]), record: "the manifest")
+            try db.execute(sql: "UPDATE run SET manifest = ? WHERE key = ?", arguments: [run.manifest, run.key])
+            try run.update(in: db)
+        }
+    }
+
     func finish(_ runID: String, _ summary: RunSummary) throws(StoreError) {
         let text = try coding.text(of: summary, record: "the summary")
         try database.write("finish run \(runID)") { db in

@@ -69,6 +69,9 @@ public struct StoredLedger: RunLedger {
     /// - Throws: `weightsNotKept` if the run keeps only the incumbent's.
     public func previousIncumbent() async throws(StoreError) -> PolicySnapshot { try store.previousIncumbent(of: runID) }
 
+    /// Changes the setting `generations` in the manifest, to no fewer than are committed.
+    package func recordGenerations(_ count: Int) throws(StoreError) { try store.recordGenerations(count, of: runID) }
+
     /// Closes the run with its sealed result.
     public func finish(_ summary: RunSummary) async throws(StoreError) {
         try store.finish(runID, summary)

@@ -7,7 +7,7 @@ import SQLiteAccess
 struct StoredRun {
     let key: Int64
     let id: String
-    let manifest: String
+    var manifest: String
     let baseline: String
     let base: StoredSnapshot
     var incumbent: StoredSnapshot

@@ -1,16 +1,21 @@
-import Autodidact
+package import Autodidact
 import Foundation
 import Systems
 
 /// The settings of any recipe at any size, by rules that know keys and no recipe.
 ///
 /// Size 1 is the recipe's default. The user's settings are never changed.
-struct RecipeSizing: Sendable {
-    let type: any Recipe.Type
+package struct RecipeSizing: Sendable {
+    /// The beginning of the keys of a recipe's own settings.
+    package static let prefix = "recipe."
+
+    package let type: any Recipe.Type
     /// The settings that are the same at all sizes: the user's, batches and learning rates.
     private let constant: [String: String]
     /// The defaults of the counts that grow with the size.
     private let counts: [String: Int]
+    /// The values that some of those counts never exceed.
+    private let bounds: [String: Int]
 
     /// The keys that count steps, problems, and given answers; the last belong to the method, and never exceed their defaults.
     private static let stepKeys = keys("steps", "stageOneSteps", "reinforcementSteps", "givenSteps", "writerSteps", "requestsPerStep")
@@ -19,9 +24,9 @@ struct RecipeSizing: Sendable {
         "problems", "questions", "criticProblems", "labelledProblems", "probeProblems", "preferences", "given", "pairs", "beginnings",
         "seedProblems", "primingProblems", "mutationProblems", "pairProblems", "cases", "seeds.cases", "tasks", "answers",
         "selectedProblems")
-    private static let sequenceKey = LineUp.recipePrefix + "sequencesPerStep"
+    private static let sequenceKey = prefix + "sequencesPerStep"
     private static let rolloutKeys = keys("problemsPerStep", "questionsPerStep", "draftsPerStep")
-    private static let replayKey = LineUp.recipePrefix + "replayedPerStep"
+    private static let replayKey = prefix + "replayedPerStep"
     /// The fewest problems of a generation or a rollout batch, and the fewest sequences of a generation.
     private static let fewestProblems = 4, fewestSequences = 32.0
     private static let largestSize = 64.0
@@ -29,7 +34,13 @@ struct RecipeSizing: Sendable {
     /// - Parameters:
     ///   - given: The user's settings, by keys that begin with `recipe.`.
     ///   - isAdapted: Whether an adapter is trained, which takes higher learning rates than all weights do.
-    init(_ type: any Recipe.Type, given: [String: String], defaults: TrainingDefaults, isAdapted: Bool) {
+    ///   - ceilings: The keys of given counts that may shrink with the size.
+    package init(
+        _ type: any Recipe.Type, given all: [String: String], defaults: TrainingDefaults, isAdapted: Bool, ceilings: Set<String> = []
+    ) {
+        let countKeys = Self.stepKeys + Self.problemKeys + Self.givenKeys
+        let bounds = all.filter { ceilings.contains($0.key) && countKeys.contains($0.key) }.compactMapValues { Int($0) }
+        let given = all.filter { bounds[$0.key] == nil }
         let usual = Dictionary(type.settingLines.compactMap { line in Double(line.value).map { (line.key, $0) } }) { $1 }
         // The defaults are for a model of a few million weights; a real one can afford few of such batches.
         var batches: [String: Double] = [:]
@@ -53,29 +64,31 @@ struct RecipeSizing: Sendable {
         }
         self.type = type
         constant = batches.filter { $1 != usual[$0] }.mapValues { "\(Int($0))" }.merging(rates) { $1 }.filter { isFree($0, to: $1) }
-            .merging(given) { $1 }
-        counts = usual.filter { (Self.stepKeys + Self.problemKeys + Self.givenKeys).contains($0.key) }.mapValues { Int($0) }
+            .merging(all) { $1 }
+        self.bounds = bounds
+        counts = usual.filter { countKeys.contains($0.key) }.mapValues { Int($0) }
             .filter { $1 > 0 && isFree($0, to: "\($1 + 1)") }
     }
 
     /// The settings at a size.
-    func settings(at size: Double) -> [String: String] {
+    package func settings(at size: Double) -> [String: String] {
         counts.reduce(into: constant) { settings, usual in
             let scaled = Int((Double(usual.value) * (Self.givenKeys.contains(usual.key) ? min(1, size) : size)).rounded())
-            settings[usual.key] = "\(max(scaled, Self.stepKeys.contains(usual.key) ? 1 : min(usual.value, Self.fewestProblems)))"
+            let least = Self.stepKeys.contains(usual.key) ? 1 : min(usual.value, Self.fewestProblems)
+            settings[usual.key] = "\(min(max(scaled, least), bounds[usual.key] ?? .max))"
         }
     }
 
     /// The recipe at a size.
-    func recipe(at size: Double) throws(SettingsError) -> any Recipe { try type.configured(settings(at: size)).get() }
+    package func recipe(at size: Double) throws(SettingsError) -> any Recipe { try type.configured(settings(at: size)).get() }
 
     /// The smallest size whose settings are valid, and whose generation is long enough to be measured.
-    var smallestSize: Double {
+    package var smallestSize: Double {
         (-14..<0).lazy.map { pow(2, Double($0)) }.first { sequences(at: $0, generation: 1) ?? 0 >= Self.fewestSequences } ?? 1
     }
 
     /// The valid size, from `smallest` up, at which a generation's number of sequences is nearest to `wanted`.
-    func size(forSequences wanted: Double, generation: Int, from smallest: Double) -> Double {
+    package func size(forSequences wanted: Double, generation: Int, from smallest: Double) -> Double {
         var (low, high) = (smallest, Self.largestSize)
         while high / low > 1.002 {
             let middle = (low * high).squareRoot()
@@ -93,25 +106,25 @@ struct RecipeSizing: Sendable {
         return recipe.sequences(ofGeneration: generation)
     }
 
-    private static func keys(_ names: String...) -> [String] { names.map { LineUp.recipePrefix + $0 } }
+    private static func keys(_ names: String...) -> [String] { names.map { prefix + $0 } }
 }
 
 extension Recipe {
     /// The most sequences that a generation samples, scores and trains on.
-    func sequences(ofGeneration number: Int) -> Double {
+    package func sequences(ofGeneration number: Int) -> Double {
         let most = budget(ofGeneration: number, stepsPerEpisode: 1)
         let sampled = most.episodes - most.searchedEpisodes + most.continuations + most.writtenScores
         return Double(max(1, sampled + most.referenceSequences + most.probeSequences + most.trainedSequences + most.criticSequences))
     }
 
     /// The default number of generations of a run.
-    static var usualGenerations: Int { Settings.run.generations }
+    package static var usualGenerations: Int { Settings.run.generations }
 
     /// The recipe with settings whose keys begin with `recipe.`, or the reason why they are invalid.
     fileprivate static func configured(_ settings: [String: String]) -> Result<any Recipe, SettingsError> {
         do throws(SettingsError) {
             var tree = SettingsTree(defaults: Settings())
-            for assignment in settings.assignments { try tree.apply(String(assignment.dropFirst(LineUp.recipePrefix.count))) }
+            for assignment in settings.assignments { try tree.apply(String(assignment.dropFirst(RecipeSizing.prefix.count))) }
             let resolved = try tree.resolved()
             try resolved.validate()
             return .success(Self(settings: resolved))

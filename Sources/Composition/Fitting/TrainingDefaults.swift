@@ -1,0 +1,41 @@
+package import Autodidact
+import Backends
+import Foundation
+import LanguageModel
+
+/// The choices that follow from the model: adapter, learning rate and batch.
+package struct TrainingDefaults: Sendable, Hashable {
+    /// Settings of every run that trains the model.
+    package let settings: [String: String]
+    /// The learning rate for imitation.
+    package let rate: Double
+    package let batch: Int
+
+    /// An adapter on all matrices of the blocks.
+    package static let adapter = ["adapter.rank": "16", "adapter.alpha": "32"]
+    /// The settings of every local model.
+    static let local = ["training.sharesPrefixes": "true"]
+    /// Below this number of weights an adapter saves nothing, and all weights are trained.
+    package static let smallestAdapted = 1 << 24
+    /// The settings by which greedy answers on the held-out rows choose a candidate; a few rows could not prove its gain.
+    package static let choice = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
+
+    package init(settings: [String: String], rate: Double, batch: Int) {
+        self.settings = settings
+        self.rate = rate
+        self.batch = batch
+    }
+
+    /// The defaults for a policy that was opened with an adapter, or without one.
+    package init(for policy: any Policy, hasAdapter: Bool) {
+        guard let embedded = policy as? EmbeddedPolicy else {
+            // A training service has its own adapter, and each step costs a round trip.
+            self.init(settings: [:], rate: 4e-4, batch: 32)
+            return
+        }
+        let width = Double(embedded.model.transformer.architecture.width)
+        // The form is that of the Tinker cookbook's rule for LoRA, with an exponent between those that it gives for Llama and Qwen.
+        let rate = hasAdapter ? 5e-4 * pow(2_000 / width, 0.55) : 1e-3
+        self.init(settings: (hasAdapter ? Self.adapter : [:]).merging(Self.local) { $1 }, rate: rate, batch: 8)
+    }
+}

@@ -1,0 +1,123 @@
+import Autodidact
+import Foundation
+import RunStore
+import Systems
+import TaskLibrary
+import TestSupport
+import Testing
+
+@testable import Composition
+
+@Suite("A run with a time limit")
+struct FittedRunTests {
+    private let scratch: Scratch
+
+    init() throws { scratch = try Scratch() }
+
+    /// The limit on a clock that advances by a tick at each reading.
+    private static let seconds = 7.0
+
+    private func environment() -> RunEnvironment {
+        RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()), notify: { _ in })
+    }
+
+    /// A request on rows whose sign tells the label.
+    private func request(_ recipe: String, _ settings: String...) throws -> RunRequest {
+        let rows = (0..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,sum" : "* 1,times")" }
+        let task = TaskRequest(try scratch.write("signs.csv", ["text,label"] + rows))
+        var request = RunRequest(recipe: recipe, model: "seedling", task: task, settings: settings)
+        request.seconds = Self.seconds
+        return request
+    }
+
+    /// The weights of a run with the same settings and no time limit.
+    private func repeatedHash(of manifest: RunManifest) async throws -> String {
+        var unlimited = try request(manifest.recipe)
+        unlimited.seconds = nil
+        unlimited.settingsFile = try scratch.write("settings.json", [manifest.settings])
+        return try await unlimited.run(in: try scratch.store("again"), environment: environment()).summary.weightsHash
+    }
+
+    @Test("records all that the clock decided, so that its settings repeat it without one")
+    func repeats() async throws {
+        let store = try scratch.store()
+        let (manifest, summary) = try await request("sft").run(in: store, environment: environment())
+        let settings = try ResolvedSettings(of: manifest).run
+        #expect(try store.run("last").manifest.settings == manifest.settings)
+        #expect(try store.generations(of: manifest.runID).count == settings.generations)
+        #expect(settings.gate.confidence == 0.5 && settings.evaluation.temperature == 0 && settings.training.sharesPrefixes)
+        #expect((1..<JSONLTask.defaultMaximumTokens).contains(settings.maximumTokens))
+
+        #expect(try await repeatedHash(of: manifest) == summary.weightsHash)
+        #expect(summary.weightsHash != summary.before.weightsHash)
+    }
+
+    @Test("keeps the settings that are stated, even those that equal their default")
+    func stated() async throws {
+        var request = try request("sft", "generations=2", "recipe.steps=3", "evaluation.samplesPerProblem=2")
+        request.settingsFile = try scratch.write("settings.json", [#"{"gate": {"confidence": 0.95}}"#])
+        let store = try scratch.store()
+        let manifest = try await request.run(in: store, environment: environment()).manifest
+        let settings = try ResolvedSettings(of: manifest).run
+        #expect(settings.gate.confidence == 0.95 && settings.evaluation.temperature == 1 && settings.evaluation.samplesPerProblem == 2)
+        #expect(manifest.settings.contains(#""steps":3"#))
+        #expect(try store.generations(of: manifest.runID).count == 2)
+    }
+
+    @Test("resumes to the number of generations that it last recorded")
+    func resumes() async throws {
+        let store = try scratch.store()
+        let request = try request("grpo")
+        let environment = environment()
+        let stopped = Task {
+            try await request.run(in: store, environment: environment) { event in
+                if case .generationCommitted = event { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } }
+            }
+        }
+        await #expect(throws: CancellationError.self) { try await stopped.value }
+        let recorded = try ResolvedSettings(of: try store.run("last").manifest).run.generations
+
+        var limited = RunRequest()
+        limited.seconds = 60
+        let message = await refusal { _ = try await RunRequest.resume("last", in: store, with: limited, environment: environment) }
+        #expect(message.hasSuffix("leave --time out"), "\(message)")
+        let (manifest, summary) = try await RunRequest.resume("last", in: store, environment: environment)
+        #expect(try store.generations(of: manifest.runID).count == recorded)
+        #expect(try await repeatedHash(of: manifest) == summary.weightsHash)
+    }
+
+    @Test("scales a stated count only for the pilot, and never above its value")
+    func ceilings() throws {
+        let given = ["recipe.steps": "5000"]
+        let defaults = TrainingDefaults(settings: [:], rate: 1e-3, batch: 8)
+        let shrinking = RecipeSizing(SFT.self, given: given, defaults: defaults, isAdapted: false, ceilings: ["recipe.steps"])
+        #expect(try shrinking.recipe(at: shrinking.smallestSize).sequences(ofGeneration: 1) < 100)
+        #expect(shrinking.settings(at: 64)["recipe.steps"] == "5000")
+        let stated = RecipeSizing(SFT.self, given: given, defaults: defaults, isAdapted: false)
+        #expect(stated.settings(at: 0.01)["recipe.steps"] == "5000")
+    }
+
+    @Test("names a longer limit if not even the smallest generation fits, and stores nothing")
+    func tooShort() async throws {
+        var request = try request("sft")
+        request.seconds = 0.01
+        let store = try scratch.store()
+        let message = await refusal { _ = try await request.run(in: store, environment: environment()) }
+        #expect(message.contains("is too little for sft") && message.contains("give it at least --time "), "\(message)")
+        #expect(try store.runs().isEmpty)
+    }
+
+    @Test("has as many generations as the last one's time allows, but exceeds its plan only while it gains")
+    func pace() {
+        let clock = ManualClock()
+        let pace = GenerationPace(watch: Stopwatch(clock: clock), deadline: 100, planned: 4, most: 8)
+        clock.advance(by: .seconds(40))
+        #expect(pace.generations(after: 1, lastSeconds: 40, isGaining: true) == 2)
+        #expect(pace.generations(after: 1, lastSeconds: 10, isGaining: true) == 7)
+        #expect(pace.generations(after: 1, lastSeconds: 10, isGaining: false) == 4)
+        #expect(pace.generations(after: 5, lastSeconds: 10, isGaining: false) == 5)
+        #expect(pace.generations(after: 1, lastSeconds: 0, isGaining: true) == 8)
+        clock.advance(by: .seconds(90))
+        #expect(pace.generations(after: 2, lastSeconds: 90, isGaining: true) == 2)
+    }
+}
