@@ -24,7 +24,8 @@ struct SystemGuideTests {
             #expect(Set(situation.goals.map(\.name)).count == situation.goals.count, "\(situation.name)")
             for goal in situation.goals {
                 let slugs = goal.recommended + goal.others
-                #expect((1...4).contains(goal.recommended.count) && Set(slugs).count == slugs.count, "\(situation.name) \(goal.name)")
+                #expect(goal.start != nil || !goal.recommended.isEmpty, "\(situation.name) \(goal.name)")
+                #expect(goal.recommended.count <= 4 && Set(slugs).count == slugs.count, "\(situation.name) \(goal.name)")
                 #expect(FileManager.default.fileExists(atPath: Self.root.appendingPathComponent(goal.page).path), "\(goal.page)")
             }
         }
@@ -37,15 +38,56 @@ struct SystemGuideTests {
         #expect(lines.count > 100)
     }
 
+    @Test("the program's leads on real models are those of the Atlas")
+    func leads() throws {
+        struct Figure: Decodable {
+            struct Rival: Decodable {
+                let name: String
+                let lead: Double
+                let low: Double
+                let high: Double
+            }
+
+            let system: String
+            let n: Int
+            let seeds: Int
+            let plain: Rival
+        }
+        let record = try Data(contentsOf: Self.root.appendingPathComponent("Atlas/use/candidates.json"))
+        let lines = try JSONDecoder().decode([Figure].self, from: record).sorted { $0.system < $1.system }.map { (figure: Figure) in
+            let plain = figure.plain
+            let lead = "over: \"\(plain.name.replacing("`", with: ""))\", \(plain.lead), (\(plain.low))...(\(plain.high))"
+            return "        \"\(figure.system)\": RealModelLead(\(lead), n: \(figure.n), seeds: \(figure.seeds)),"
+        }
+        try Self.expect(lines, in: "Sources/Systems/Guide/RecordedLeads.swift", at: { $0.hasPrefix("        \"") })
+    }
+
+    @Test("the systems that won on a real model come first with their figure, and none that lost is recommended")
+    func evidence() throws {
+        for advice in try SystemGuide.advice() {
+            let all = advice.recommended + advice.others
+            let winners = all.count { $0.realModel?.wins == true }
+            #expect(advice.recommended.prefix(winners).count { $0.realModel?.wins == true } == winners, "\(advice.have) \(advice.want)")
+            #expect(advice.recommended.filter { $0.realModel?.loses == true }.map(\.slug) == [])
+        }
+        let lead = try #require(RecordedLeads.bySlug["aspl"]).inWords
+        let labels = SystemGuide.text(of: try SystemGuide.advice(want: "labels"))
+        #expect(SystemGuide.overview.contains("aspl " + lead) && labels.contains(lead))
+        let loss = RealModelLead(over: "sft", -2.4, (-4.2)...(-0.4), n: 500, seeds: 1)
+        #expect(loss.inWords == "lost to sft: −2.4 points [−4.2, −0.4], 500 rows, 1 seed")
+    }
+
     @Test("advice has the first command, and the systems with their verdicts and commands")
     func advice() throws {
         let advice = try SystemGuide.advice(have: "verifier", want: "accuracy")
         let only = try #require(advice.count == 1 ? advice.first : nil)
         #expect(only.command?.hasPrefix("autodidact improve ") == true)
-        #expect(only.recommended.map(\.slug) == ["expert-iteration", "grpo", "nft"])
-        #expect(only.recommended.map(\.standing) == ["baseline", "baseline", try Self.recordedVerdicts()["nft"]?.rawValue])
+        #expect(
+            only.recommended.map(\.slug) == ["expert-iteration", "grpo"] && only.recommended.map(\.standing) == ["baseline", "baseline"])
+        let verdict = try Self.recordedVerdicts()["nft"]
+        #expect(only.others.first { $0.slug == "nft" }?.standing == verdict?.rawValue)
         let (text, whole) = (SystemGuide.text(of: advice), SystemGuide.text(of: advice, showsOthers: true))
-        #expect(text.contains("autodidact run nft --task") && text.contains("no promise about your data"))
+        #expect(text.contains("autodidact run grpo --task") && text.contains("no promise about your data"))
         #expect(!text.contains("sppo") && text.contains("more with --all") && whole.contains("sppo"))
     }
 

@@ -1,4 +1,5 @@
-// Recommendations follow the Atlas and the manual's measurements: a plain baseline comes first if no system has beaten it.
+// Recommendations follow the Atlas and the manual's measurements: a plain baseline comes first if no system has beaten it,
+// and a system that clearly lost to one is among the others.
 // Every system needs a place here, which SystemGuideTests checks. Scripts/reference writes docs/reference/systems.md from it.
 extension SystemGuide {
     /// The situations in which the weights of a language model are trained.
@@ -23,8 +24,8 @@ extension SystemGuide {
                 others: ["score", "ledex", "rise-recursive", "self", "evolve", "evoscale", "srpo", "pit", "scl"],
                 note: "On SQL, second attempts did not beat new samples at equal tokens, so measure first."),
             Goal(
-                "retraction", "a model that takes back wrong steps", page: "guides/answering", recommended: ["sft", "isc", "s3c-math"],
-                others: ["spoc", "four-habits", "lemma", "supercorrect"],
+                "retraction", "a model that takes back wrong steps", page: "guides/answering", recommended: ["sft"],
+                others: ["spoc", "four-habits", "lemma", "isc", "s3c-math", "supercorrect"],
                 note: "In their studies, isc and s3c-math ended below plain fine-tuning."),
             Goal(
                 "judge", "a trained judge", page: "guides/checking", recommended: ["judge", "editscore"],
@@ -37,7 +38,7 @@ extension SystemGuide {
         [
             Goal(
                 "accuracy", "a model that learns by practice", page: "guides/methods", start: improve,
-                recommended: ["expert-iteration", "grpo", "nft"], others: ["dpo", "kto", "sppo", "b-star", "reward-ranker"],
+                recommended: ["expert-iteration", "grpo"], others: ["dpo", "kto", "sppo", "reward-ranker", "nft", "b-star"],
                 note: "The model must solve some problems already. improve takes tests or SQL results; run takes any --verifier."),
             Goal("score", "higher partial credit", page: "guides/checking", recommended: ["raft", "copg"]),
             Goal(
@@ -78,9 +79,9 @@ extension SystemGuide {
             Goal(
                 "accuracy", "a better model", page: "guides/improve",
                 start: "run grpo --task prompts.jsonl --verifier vote:number --model DIR",
-                recommended: ["internal-consistency", "ssr-zero", "sharpening"], others: ["evol-rl", "tsr", "self"],
+                recommended: ["ssr-zero", "sharpening"], others: ["evol-rl", "tsr", "self", "internal-consistency"],
                 note: "The recipes train without answers, but the gate needs some; a majority vote can supply them."),
-            Goal("peers", "models that teach each other", page: "guides/methods", recommended: ["rlccf"], others: ["comas"]),
+            Goal("peers", "models that teach each other", page: "guides/methods", recommended: ["comas"], others: ["rlccf"]),
         ])
 
     private static let preferences = Situation(
@@ -98,18 +99,18 @@ extension SystemGuide {
         [
             Goal(
                 "success", "more successful episodes", page: "guides/agents", start: "improve goals.jsonl --agent ./agent.py --time 20m",
-                recommended: ["online-rft", "grpo", "remix", "next-search"],
-                others: ["spear", "agentgym", "agentevolver", "webevolver", "relic", "rlhs", "cradle", "reward-design"],
+                recommended: ["online-rft", "grpo", "next-search"],
+                others: ["agentgym", "agentevolver", "webevolver", "relic", "rlhs", "cradle", "reward-design", "remix", "spear"],
                 arguments: Dictionary(
-                    uniqueKeysWithValues: ["online-rft", "grpo", "remix"].map {
+                    uniqueKeysWithValues: ["online-rft", "grpo"].map {
                         ($0, "run \($0) --task goals.jsonl --agent ./agent.py --model DIR")
                     }), note: "For an environment, give --env in place of --agent; next-search needs an agent."),
             Goal(
                 "tools", "better use of tools", page: "guides/agents", start: "improve rows.csv --tools python --time 20m",
-                recommended: ["cosc", "reseek", "symagent"], others: ["smart", "agent0-vl", "anyprefer"]),
+                recommended: ["cosc", "reseek"], others: ["smart", "agent0-vl", "anyprefer", "symagent"]),
             Goal(
-                "recovery", "wrong steps found or undone", page: "guides/agents", recommended: ["ti-prego", "ui-genie"],
-                others: ["agent-r", "gui-reflection", "swe-search"]),
+                "recovery", "wrong steps found or undone", page: "guides/agents", recommended: ["ui-genie"],
+                others: ["agent-r", "gui-reflection", "swe-search", "ti-prego"]),
         ])
 
     private static let apiModel = Situation(
@@ -128,8 +129,9 @@ extension SystemGuide {
         "users", "users who correct or rate answers",
         [
             Goal(
-                "learning", "a model that learns in use", page: "guides/learning", recommended: ["from-use", "ltm-omne"], others: ["imbue"],
-                arguments: ["from-use": "serve --model DIR --learn", "ltm-omne": "serve --model DIR --learn"]),
+                "learning", "a model that learns in use", page: "guides/learning", recommended: ["from-use"],
+                others: ["imbue", "ltm-omne"],
+                arguments: ["from-use": "serve --model DIR --learn"]),
             Goal(
                 "rules", "the same without training", page: "guides/learning", recommended: ["droc", "feedback-markov"],
                 arguments: ["droc": "serve --model DIR --learn --learn-by rules"]),
@@ -140,15 +142,17 @@ extension SystemGuide {
         [
             Goal(
                 "accuracy", "better answers for more tokens", page: "guides/answering", start: "eval \(rows) --solver vote",
-                recommended: ["chemagent", "lyra", "tt-si"],
-                others: ["ltm-omne", "self-debug", "se-agent", "iterative-deepening", "rain", "cyberv", "srgen"],
+                recommended: ["lyra", "tt-si"],
+                others: ["self-debug", "se-agent", "iterative-deepening", "rain", "cyberv", "srgen", "chemagent", "ltm-omne"],
                 note: "Small models did not beat a vote by checking or correcting themselves."),
             Goal(
                 "insight", "to know its strengths and faults", page: "guides/measuring", start: "eval \(rows)",
                 recommended: ["p-true", "behavioural-science", "criticbench", "realcritic"],
                 others: ["correctbench", "generation-vs-choice", "instruction-tuning-shift"]),
             Goal("skills", "adapters mixed or weighted", page: "guides/serving", recommended: ["rlg", "psec"], others: ["r2se"]),
-            Goal("safety", "refusals that last", page: "background/guarantees", recommended: ["misevolution", "self-redteam"]),
+            Goal(
+                "safety", "refusals that last", page: "background/guarantees", recommended: ["self-redteam"], others: ["misevolution"],
+                note: "Every gated run protects the refusals that a model has."),
         ])
 
     private static let table = Situation(
@@ -164,11 +168,13 @@ extension SystemGuide {
         "stream", "rows of numbers in the order of time",
         [
             Goal(
-                "classifier", "a classifier that keeps up", page: "guides/numbers", recommended: ["uer", "homeostatic", "reloop2"],
+                "classifier", "a classifier that keeps up", page: "guides/numbers", recommended: ["uer", "reloop2"],
+                others: ["homeostatic"],
                 note: "Take uer if new classes arrive, and reloop2 for clicks. On drifting labels a constant rate has beaten homeostatic."),
             Goal(
-                "forecast", "long forecasts of a series", page: "guides/numbers", recommended: ["svi"],
-                note: "Plain training has done as well or better; --set cleanShare=1 gives it."),
+                "forecast", "long forecasts of a series", page: "guides/numbers",
+                start: "fit svi --rows series.csv --output DIR --set cleanShare=1", recommended: [], others: ["svi"],
+                note: "Plain training has done as well or better; svi with --set cleanShare=1 gives it."),
             Goal(
                 "fairness", "predictions that serve every group", page: "guides/numbers",
                 recommended: ["groupwise-regret", "fair-one-sided"]),

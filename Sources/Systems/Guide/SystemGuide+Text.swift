@@ -8,9 +8,10 @@ extension SystemGuide {
             ["autodidact recipes --all", "all \(SystemCatalogue.known.count) systems and baselines"],
             ["autodidact recipes show NAME", "one system in detail"],
         ]
+        let winners = RecordedLeads.bySlug.filter(\.value.wins).map { "On a real model, \($0.key) \($0.value.inWords).\n" }.sorted()
+        let start = "With a file of rows, start with 'autodidact improve FILE --time 20m': it chooses the methods for you.\n"
         return [
-            "With a file of rows, start with 'autodidact improve FILE --time 20m': it chooses the methods for you.\n"
-                + "To choose yourself, say what you have and, if you like, what you want:",
+            start + winners.joined() + "To choose yourself, say what you have and, if you like, what you want:",
             aligned(rows).joined(separator: "\n"), aligned(steps).joined(separator: "\n"),
         ].joined(separator: "\n\n")
     }
@@ -38,14 +39,13 @@ extension SystemGuide {
         if let note = advice.note { lines.append("  " + note) }
         let systems = advice.recommended + (showsOthers ? advice.others : [])
         let rows = aligned(systems.map { ["  " + $0.slug, $0.standing, $0.summary] })
-        for (system, row) in zip(advice.recommended, rows) {
-            lines.append(row)
-            if let command = system.command { lines.append("      " + command) }
+        for (place, system) in systems.enumerated() {
+            if place == advice.recommended.count { lines.append("  others:") }
+            lines.append(rows[place])
+            if let lead = system.realModel { lines.append("      on a real model it " + lead.inWords) }
+            if place < advice.recommended.count, let command = system.command { lines.append("      " + command) }
         }
-        if !advice.others.isEmpty {
-            lines +=
-                showsOthers ? ["  others:"] + rows.dropFirst(advice.recommended.count) : ["  and \(advice.others.count) more with --all"]
-        }
+        if !showsOthers && !advice.others.isEmpty { lines.append("  and \(advice.others.count) more with --all") }
         return lines.joined(separator: "\n")
     }
 

@@ -81,11 +81,14 @@ public enum SystemGuide {
         public let verdict: StudyVerdict?
         /// The verdict, or the reason why there is none, in a word or two.
         public let standing: String
+        /// Its result on a real model; nil if none is recorded.
+        public let realModel: RealModelLead?
         /// The command that uses it, or else that runs its study; nil for a survey.
         public let command: String?
 
         init(_ system: SystemEntry, arguments: String?) {
             (slug, summary, verdict, standing) = (system.slug, system.summary, system.verdict, system.standing)
+            realModel = RecordedLeads.bySlug[system.slug]
             let own = system.ownUse.commands.map(\.line)
             let naming = own.first { $0.split(separator: " ").contains(system.slug[...]) }
             command = arguments.map(commandLine) ?? naming ?? own.first ?? system.study.map { _ in commandLine("study " + system.slug) }
@@ -142,7 +145,7 @@ public enum SystemGuide {
             page: goal.page, recommended: recommended, others: others)
     }
 
-    private static func commandLine(_ arguments: String) -> String { "autodidact " + arguments }
+    private static func commandLine(_ arguments: String) -> String { OwnUse.Command.line(of: arguments) }
 }
 
 extension SystemEntry {
