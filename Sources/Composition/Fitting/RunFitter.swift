@@ -76,9 +76,11 @@ struct RunFitter: Sendable {
         return settings
     }
 
-    /// The token limit of a recognised job, by the lengths of its given answers; other tasks keep theirs.
+    /// The token limit of a recognised job, by the lengths of its given answers.
+    ///
+    /// Other tasks keep theirs, as does a job with attempts, rewards or judging, whose responses may differ from those answers.
     func tokenLimit(for run: ComposedRun, on policy: any Policy) throws -> [String: String] {
-        guard var job = run.namedTask.prepared, !stated.contains(RunRequest.tokenLimitKey) else { return [:] }
+        guard var job = run.namedTask.prepared, run.form == TaskForm(), !stated.contains(RunRequest.tokenLimitKey) else { return [:] }
         let parent = run.parent?.task == run.family.card.slug ? run.parent : nil
         let learnsTheForm = parent != nil || run.recipe.taskNeeds.contains(.answers)
         var tokens = try job.fit(to: policy, leavesRoom: !learnsTheForm)
