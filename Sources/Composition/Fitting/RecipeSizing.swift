@@ -4,7 +4,7 @@ import Systems
 
 /// The settings of any recipe at any size, by rules that know keys and no recipe.
 ///
-/// Size 1 is the recipe's default. The user's settings are never changed.
+/// Size 1 is the recipe's default. Given settings are never changed, unless they are named as ceilings.
 package struct RecipeSizing: Sendable {
     /// The beginning of the keys of a recipe's own settings.
     package static let prefix = "recipe."
