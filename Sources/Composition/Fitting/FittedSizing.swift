@@ -5,6 +5,7 @@ import Systems
 struct FittedSizing {
     private let run: ComposedRun
     private let sizing: RecipeSizing
+    private let smallest: Double
     /// The sizing in which the user's counts shrink too, so that the pilot stays short.
     private let shrinking: RecipeSizing
 
@@ -12,35 +13,35 @@ struct FittedSizing {
     init(of run: ComposedRun, stated: Set<String>, policy: any Policy, isAtService: Bool) {
         let isAdapted = run.settings.adapter.isUsed || isAtService
         let defaults = TrainingDefaults(for: policy, hasAdapter: isAdapted)
-        let lines = run.lines.filter { $0.key.hasPrefix(RecipeSizing.prefix) && (!$0.isDefault || stated.contains($0.key)) }
-        let given = Dictionary(lines.map { ($0.key, $0.value) }) { $1 }
+        let given = run.recipeSettings(stated: stated)
         let recipe = type(of: run.recipe)
         self.run = run
         // A count that the task has lowered, such as to its number of rows, may still shrink.
         sizing = RecipeSizing(recipe, given: given, defaults: defaults, isAdapted: isAdapted, ceilings: Set(run.taskDefaults.map(\.key)))
+        smallest = sizing.smallestSize
         shrinking = RecipeSizing(recipe, given: given, defaults: defaults, isAdapted: isAdapted, ceilings: Set(given.keys))
     }
 
     /// The recipe at the smallest size that can be timed.
     func pilot() throws -> any Recipe {
         // Another stated setting may need the stated counts.
-        try (try? shrinking.recipe(at: shrinking.smallestSize)) ?? sizing.recipe(at: sizing.smallestSize)
+        try shrinking.validRecipe(at: shrinking.smallestSize) ?? sizing.recipe(at: smallest)
     }
 
     /// The sequences of the smallest first generation.
-    func fewestSequences() throws -> Double { try sizing.recipe(at: sizing.smallestSize).sequences(ofGeneration: 1) }
+    func fewestSequences() throws -> Double { try sizing.recipe(at: smallest).sequences(ofGeneration: 1) }
 
     /// The settings at which each generation has about so many sequences, or fewer if the task has too few rows for that.
     func settings(forSequences sequences: Double, generations: Int) throws -> [String: String] {
-        let smallest = sizing.smallestSize
         // All generations have one size, and the first two may differ from the others.
         var size = (1...min(generations, 3)).map { sizing.size(forSequences: sequences, generation: $0, from: smallest) }.min() ?? smallest
         while size > smallest && !suitsTask(at: size) { size = max(smallest, 0.9 * size) }
         return sizing.settings(at: size)
     }
 
+    /// Whether the recipe accepts the task at a size; if it does at none, composing the run reports the reason.
     private func suitsTask(at size: Double) -> Bool {
-        guard let recipe = try? sizing.recipe(at: size), (try? recipe.checkSettings(on: run.family, levels: run.settings.levels)) != nil
+        guard let recipe = sizing.validRecipe(at: size), (try? recipe.checkSettings(on: run.family, levels: run.settings.levels)) != nil
         else { return false }
         let budget = recipe.budget(ofGeneration: 1, stepsPerEpisode: 1)
         guard budget.episodes + budget.continuations == 0, let rows = run.task.count(.train, levels: run.settings.levels) else {

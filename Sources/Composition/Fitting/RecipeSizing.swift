@@ -100,11 +100,14 @@ package struct RecipeSizing: Sendable {
         return nearest > 1 && miss(nearest) == miss(1) ? max(1, smallest) : nearest
     }
 
-    /// The most sequences of a generation; nil if the settings are invalid at this size.
-    private func sequences(at size: Double, generation: Int) -> Double? {
+    /// The recipe at a size; nil if its settings are invalid there.
+    func validRecipe(at size: Double) -> (any Recipe)? {
         guard case .success(let recipe) = type.configured(settings(at: size)) else { return nil }
-        return recipe.sequences(ofGeneration: generation)
+        return recipe
     }
+
+    /// The most sequences of a generation; nil if the settings are invalid at this size.
+    private func sequences(at size: Double, generation: Int) -> Double? { validRecipe(at: size)?.sequences(ofGeneration: generation) }
 
     private static func keys(_ names: String...) -> [String] { names.map { prefix + $0 } }
 }

@@ -39,7 +39,9 @@ struct RunFitter: Sendable {
         guard let seconds = request.seconds else { return nil }
         try TimeLimit.check(seconds)
         if let plugin = programs.pluginModel { throw BadInput("--time is for language models, not for a \(plugin.kind); leave it out") }
-        if try request.vote() != nil { throw BadInput("--time cannot shorten a vote; find the answers with 'autodidact vote' first") }
+        if try request.task.votingRule != nil {
+            throw BadInput("--time cannot shorten a vote; find the answers with 'autodidact vote' first")
+        }
         if (run.recipe as? ASPL)?.settings.answers.isEmpty == false {
             throw BadInput("--time cannot plan for your answers; leave it out, or give 'autodidact improve' the option --ask")
         }
@@ -184,10 +186,6 @@ extension RunRequest {
         var task = run.namedTask
         // The task is posed with its token limit.
         if added[Self.tokenLimitKey] != nil { task.posed = nil }
-        var adopted = try composed(
-            programs: programs, task: task, preferences: run.preferences, parent: run.parent, defaults: run.callerDefaults)
-        adopted.teacherPlace = run.teacherPlace
-        adopted.peerPlaces = run.peerPlaces
-        return adopted
+        return try recomposed(run, on: task, programs: programs)
     }
 }

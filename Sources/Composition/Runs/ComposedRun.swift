@@ -165,6 +165,12 @@ package struct ComposedRun: Sendable {
         }
     }
 
+    /// The recipe's settings that differ from their defaults, or whose keys are among the stated ones.
+    package func recipeSettings(stated: Set<String>) -> [String: String] {
+        let given = lines.filter { $0.key.hasPrefix(RecipeSizing.prefix) && (!$0.isDefault || stated.contains($0.key)) }
+        return Dictionary(given.map { ($0.key, $0.value) }) { $1 }
+    }
+
     /// The same run with the conversation format that `auto` resolves to; the user did not choose it, so it still counts as the default.
     package func resolved(conversation: String) throws -> ComposedRun {
         guard settings.conversation == ConversationFormat.automatic,

@@ -145,14 +145,20 @@ extension RunRequest {
         return run
     }
 
+    /// A run composed again with the request's present settings, on the same task or a changed one.
+    func recomposed(_ run: ComposedRun, on task: OpenedTask, programs host: ProgramHost) throws -> ComposedRun {
+        var again = try composed(programs: host, task: task, preferences: run.preferences, parent: run.parent, defaults: run.callerDefaults)
+        again.teacherPlace = run.teacherPlace
+        again.peerPlaces = run.peerPlaces
+        return again
+    }
+
     /// A new run that is checked against its policy; a recognised job first loses the rows that exceed the context, as in `improve`.
     func fitting(_ run: ComposedRun, to policy: any Policy, programs host: ProgramHost) throws -> ComposedRun {
         var fitted = run
         if var rows = try run.namedTask.withoutOverlongRows(for: policy, notify: host.environment.notify) {
             rows.posed = nil
-            fitted = try composed(programs: host, task: rows, preferences: run.preferences, parent: run.parent)
-            fitted.teacherPlace = run.teacherPlace
-            fitted.peerPlaces = run.peerPlaces
+            fitted = try recomposed(run, on: rows, programs: host)
         } else if run.namedTask.prepared != nil {
             // The search for overlong rows has checked every prompt.
             try run.task.checkLimit(for: policy)

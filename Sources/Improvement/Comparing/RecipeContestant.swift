@@ -50,9 +50,8 @@ struct RecipeContestant: Contestant {
             throw BadInput("recipe.answers would ask you in the pilot too; leave it out, and the rows' own answers stand in for you")
         }
         asking = try await RunAsking(for: composed.recipe, environment: arena.host.environment)
-        let given = composed.lines.filter { $0.key.hasPrefix(LineUp.recipePrefix) && (!$0.isDefault || entry.settings[$0.key] != nil) }
-        sizing = RecipeSizing(
-            type, given: Dictionary(given.map { ($0.key, $0.value) }) { $1 }, defaults: model.defaults, isAdapted: model.isAdapted)
+        let given = composed.recipeSettings(stated: Set(entry.settings.keys))
+        sizing = RecipeSizing(type, given: given, defaults: model.defaults, isAdapted: model.isAdapted)
         smallestSize = sizing.smallestSize
         pilotSequences = try sizing.recipe(at: smallestSize).sequences(ofGeneration: 1)
     }
