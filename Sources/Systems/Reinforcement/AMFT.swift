@@ -14,7 +14,10 @@ public struct AMFT: Recipe {
 
     public static let departures = [
         "The authors have asked to withdraw the paper, so none of its figures is a target. The controller is reconstructed from "
-            + "descriptions of it; its rates, its bounds and the sign of the entropy term are not confirmed.",
+            + "descriptions of it.",
+        "Settings marked 'in its code' are from TSYJ-He/AMFT, whose trainer is incomplete: random numbers stand in for its rollouts.",
+        "Entropy above its target raises μ, the weight of imitation; in the authors' code the term has the opposite sign and lowers μ.",
+        "The meta-gradient is that of the validation reward; the authors' code takes that of the cross-entropy on validation answers.",
         "The loss of reinforcement is GRPO's; the paper has PPO with a value function.",
         "The meta-gradient is read from one trial step towards the validation reward, by the changes of the two losses, and divided by "
             + "the sum of their sizes, so that its rate suits any model; the paper takes the inner product of the gradients.",
@@ -33,13 +36,17 @@ public struct AMFT: Recipe {
     public struct Settings: ReinforcementSettings {
         @Setting("W, the steps of imitation alone with which a run begins", 0...CountLimits.repetitions) public var imitationSteps = 10
         @Setting("given answers of a step", 1...CountLimits.repetitions) public var answersPerStep = 16
-        @Setting("μ at the start; it stays there if both rates are 0", 0...1) public var imitationWeight = 0.5
-        @Setting("the least weight that the controller leaves to either loss", 0...0.5) public var leastWeight = 0.05
-        @Setting("η_μ, the largest change of μ by one meta-gradient; 0 = none is computed", 0...1) public var metaRate = 0.1
-        @Setting("batches from one meta-gradient to the next", 1...CountLimits.repetitions) public var metaInterval = 2
+        @Setting("μ at the start; it stays there if both rates are 0 (paper: 0.8 in its code)", 0...1) public var imitationWeight = 0.5
+        @Setting("the least weight that the controller leaves to either loss (paper: 0.05 in its code)", 0...0.5)
+        public var leastWeight = 0.05
+        @Setting("η_μ, the largest change of μ by one meta-gradient; 0 = none is computed (paper: 1e-4 in its code, unnormalised)", 0...1)
+        public var metaRate = 0.1
+        @Setting("batches from one meta-gradient to the next (paper: 20 in its code)", 1...CountLimits.repetitions)
+        public var metaInterval = 2
         @Setting("problems on which a meta-gradient samples the reward", 1...CountLimits.repetitions) public var validationProblems = 8
         @Setting("length of the trial step, as a rate of plain gradient descent", 1e-6...10) public var trialRate: Float = 0.005
-        @Setting("η_H, the change of μ in a batch for each nat of entropy above the target", 0...100) public var entropyRate = 0.2
+        @Setting("η_H, the change of μ in a batch for each nat of entropy above the target (paper: −5e-4 in its code)", 0...100)
+        public var entropyRate = 0.2
         @Setting(.steps, paper: "500 in all") public var steps = 40
         @Setting(.problemsPerStep) public var problemsPerStep = 16
         @Setting(.group, paper: "8") public var samplesPerProblem = 8

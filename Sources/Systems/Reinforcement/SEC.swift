@@ -15,8 +15,9 @@ public struct SEC: Recipe {
     public static let departures = [
         "The bandit's arms are the task's levels; the paper's can also be kinds of problems.",
         "The bandit's estimates are reset in each generation.",
-
-        "α and τ of the bandit are our choice: the paper tunes them for each task, to values that are not confirmed.",
+        "α and τ of the bandit have one default for all tasks; the paper tunes them for each. The three examples in its code "
+            + "have α = 0.5, with τ = 0.4 for mathematics and 0.2 for the two-dimensional curriculum.",
+        "Values marked 'in its code' are from a third party's copy of the authors' repository, the folder sec of Vincent-La/cofa.",
     ]
 
     public static let metrics = [
@@ -37,7 +38,7 @@ public struct SEC: Recipe {
         @Setting(.steps) public var steps = 60
         @Setting(.problemsPerStep) public var problemsPerStep = 64
         @Setting(.group) public var samplesPerProblem = 8
-        @Setting(.temperature, paper: "not confirmed") public var temperature: Float = 1
+        @Setting(.temperature, paper: "1 for Countdown in its code") public var temperature: Float = 1
         @Setting(.maximumTokens) public var maximumTokens = 0
         @Setting(.constantLearningRate) public var learningRate: Float = 1e-4
 

@@ -8,7 +8,7 @@ import TaskLibrary
 struct SEAgent: Solver {
     /// The check that decides whether a trajectory solves the problem, and reports its fault.
     let check: ResponseCheck<FromQuestion>
-    /// Trajectories that are written before any is shown (paper: about 10, not confirmed).
+    /// Trajectories that are written before any is shown (paper: about 10, not confirmed; 1 or 2 in its code).
     var pool = 2
     /// The most that are shown at once.
     var shown = 3
@@ -53,7 +53,8 @@ struct SEAgent: Solver {
 extension SEAgent: NamedSolver {
     struct Settings: SettingsGroup {
         @Setting(CheckChoice.help) var check = CheckChoice.auto
-        @Setting("independent attempts before any is shown (paper: about 10, not confirmed)", 1...CountLimits.samples) var pool = 2
+        @Setting("independent attempts before any is shown (paper: about 10, not confirmed; 1 or 2 in its code)", 1...CountLimits.samples)
+        var pool = 2
         @Setting("most earlier attempts that are shown at once", 1...CountLimits.samples) var shown = 3
     }
 
@@ -98,6 +99,8 @@ struct SEAgentStudy: StandaloneStudy {
                     + "right answers.",
                 "The paper compares equally many trajectories. Those that are shown have to be read again: the figure at equal tokens is "
                     + "the price of that.",
+                "Two independent trajectories come first; example configurations in the authors' code (JARVIS-Xs/SE-Agent) have one or "
+                    + "two, of three or four in all.",
                 "Left out: rewards for the quality of reasoning, and summaries of trajectories.",
             ], seeds: 4)
     }

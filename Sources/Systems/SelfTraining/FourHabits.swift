@@ -19,6 +19,7 @@ public struct FourHabits: RestartingRecipe {
         "Backtracking is written with the marks [[undo]] and [[restart]], so that clients see only the text that stands.",
         "Habits are counted by marks and English cue words; the paper asks a model to count them.",
         "Reinforcement learning is GRPO without a reward for the format; the paper's is PPO. Continued pretraining is left out.",
+        "Settings marked 'in its code' are from kanishkg/cognitive-behaviors.",
     ]
 
     public static let metrics =
@@ -59,7 +60,7 @@ public struct FourHabits: RestartingRecipe {
         @Setting(.steps, paper: "250") public var steps = 20
         @Setting(.problemsPerStep, paper: "256") public var problemsPerStep = 16
         @Setting(.group, paper: "4") public var samplesPerProblem = 4
-        @Setting(.temperature, paper: "not confirmed") public var temperature: Float = 1
+        @Setting(.temperature, paper: "1 in its code") public var temperature: Float = 1
         @Setting(.maximumTokens, paper: "1,024") public var maximumTokens = 0
         @Setting(.constantLearningRate, paper: "1e-6") public var learningRate: Float = 1e-4
 

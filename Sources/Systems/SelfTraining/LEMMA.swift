@@ -14,7 +14,7 @@ public struct LEMMA: Recipe, RetractingRecipe {
     public static let departures = [
         "There are five kinds of error; the paper has eleven.",
         "Without --teacher, errors are located by the task's rules or by continuations, and a program injects them; the paper asks GPT-4o.",
-        "Wrong steps are masked from the loss by default; the released code learns whole responses.",
+        "Wrong steps are masked from the loss by default; the authors' code (pzs19/LEMMA) learns whole responses.",
         "The marks [[undo]] and [[restart]] stand for the paper's transition phrases, and no pass smooths the text.",
     ]
 
@@ -46,7 +46,7 @@ public struct LEMMA: Recipe, RetractingRecipe {
         @Setting("share of the right solutions into which an error is injected", 0...1) public var injectedShare = 0.5
         @Setting("kinds of the injected errors: own (paper) or even") public var kinds = Kinds.own
         @Setting("share of the repairs that begin anew instead of correcting the step (paper: both)", 0...1) public var restartShare = 0.5
-        @Setting("whether wrong steps are masked from the loss (paper: not confirmed)") public var masks = true
+        @Setting("whether wrong steps are masked from the loss (paper: false in its code)") public var masks = true
         @Setting("whether a line names the error before it is taken back (paper: true)") public var reflects = true
         @Setting(.epochs, paper: "3") public var epochs = 2
         @Setting(.sequencesPerStep) public var sequencesPerStep = 16

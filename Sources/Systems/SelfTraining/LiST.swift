@@ -23,7 +23,8 @@ public struct LiST: Recipe {
         """,
         "Soft answers are sharpened: the student begins so near its teacher that it would otherwise have nothing to learn (an option in "
             + "the paper).",
-        "A third of the labels weighs soft answers, before the student learns all labels; the paper's division is not confirmed.",
+        "A third of the labels weighs soft answers, before the student learns all labels; the authors' code (microsoft/LiST) "
+            + "does not divide the labels, and weighs soft answers on batches drawn from all of them.",
     ]
 
     public static let metrics = [
@@ -44,7 +45,7 @@ public struct LiST: Recipe {
         public var sharpness = 2.0
         @Setting("share of the questions that get equal weights, before trials set the weights; 1 = no trials (paper: 0.6)", 0...1)
         public var warmUp = 0.6
-        @Setting("length of a trial step, as a rate of plain gradient descent (paper: not confirmed)", 1e-6...10)
+        @Setting("length of a trial step, as a rate of plain gradient descent (paper: the learning rate, in its code)", 1e-6...10)
         public var trialRate: Float = 0.05
         @Setting("questions of one optimiser step (paper: 16)", 1...CountLimits.items) public var questionsPerStep = 16
         @Setting("passes over the labels, of teacher and student (paper: about 50)", 1...100) public var epochs = 5
