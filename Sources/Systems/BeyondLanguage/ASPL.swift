@@ -17,8 +17,9 @@ public struct ASPL: Recipe {
         "The rows are texts. Guesses are the policy's, or those of kernel ridge regression on sentence embeddings, whose labels the "
             + "policy then learns; the paper has linear SVMs on the features of a network that it fine-tunes.",
         "With embeddings, a row's doubt is weighted by that of the rows near it, and the classifier never learns its own labels.",
-        "The loss ℓ of a self-made label is its negative log-probability, and λ is a quantile of the losses that rises linearly; the "
-            + "paper has the hinge loss, and its rate of growth is not confirmed.",
+        "The loss ℓ of a self-made label is its negative log-probability, and λ is a quantile of the losses that rises linearly. In the "
+            + "authors' code (kezewang/ASPL), λ is a limit on the hinge loss that starts at 0.12 and rises by 0.08 in every fifth "
+            + "iteration, up to 0.9.",
         "An answer is never questioned again; the paper lets the annotator check labels that the model contradicts.",
         "Without a person, the hidden answers of training problems or the verifier stand in, and each generation pays for new labels.",
     ]

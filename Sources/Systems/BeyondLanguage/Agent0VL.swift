@@ -15,8 +15,11 @@ public struct Agent0VL: Recipe {
 
     public static let departures = [
         "There are no images: problems and tools are text.",
-        "The step reward is reconstructed, since the paper's coefficients are not confirmed: it is read from the probabilities of yes and "
-            + "no, and has neither a bonus for tools nor a divergence between the roles.",
+        "A step's reward is read from the probabilities of yes and no, and steps are averaged. The authors' code multiplies the verifier's "
+            + "score by its confidence, adds 0.3 for a successful tool call, and sums the steps with a discount of 0.99. The paper's "
+            + "divergence between the roles is left out.",
+        "The final answer is rewarded by the verifier's belief; the authors' code rewards it by comparison with the true answer.",
+        "Settings marked 'in its code' are from aiming-lab/Agent0. Its τ applies to the verifier's confidence, not to its score.",
         "The first step with a low belief is repaired once, in a new conversation that shows the critique, and the repair joins the "
             + "group; the paper's gate is soft, and its repair replaces the step.",
         "The cold start uses the policy's own right episodes and the true verdicts on some problems; the paper has prepared transcripts.",
@@ -37,16 +40,17 @@ public struct Agent0VL: Recipe {
         @Setting("the request for the check of a step")
         public var checkRequest =
             "Check the last step, with a tool if that helps. Then begin your reply with yes if it is right, or with no and the fault."
-        @Setting("τ, the belief below which a step is repaired (paper: not confirmed); 0 = no repairs", 0...1) public var repairBelow = 0.5
+        @Setting("τ, the belief below which a step is repaired (paper: 0.7 in its code); 0 = no repairs", 0...1)
+        public var repairBelow = 0.5
         @Setting("the request for a repair") public var repairRequest = "Do the last step again, and finish the problem."
-        @Setting("the cost of a repair, on returns from −2 to 2 (paper: not confirmed)", 0...4) public var repairCost = 0.2
+        @Setting("the cost of a repair, on returns from −2 to 2 (paper: at most 0.05 in its code)", 0...4) public var repairCost = 0.2
         @Setting("whether the verifier's tokens get the advantage of the trajectory too (paper)") public var trainsVerifier = false
         @Setting(.steps) public var steps = 12
         @Setting(.problemsPerStep) public var problemsPerStep = 8
         @Setting(.group) public var samplesPerProblem = 4
         @Setting(.temperature) public var temperature: Float = 1
         @Setting(.maximumTokens) public var maximumTokens = 0
-        @Setting(.constantLearningRate, paper: "not confirmed") public var learningRate: Float = 1e-4
+        @Setting(.constantLearningRate, paper: "5e-7 on 7 billion parameters in its code") public var learningRate: Float = 1e-4
 
         public init() {}
 

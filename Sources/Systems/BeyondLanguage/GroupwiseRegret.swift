@@ -45,7 +45,8 @@ struct GroupwiseRegretStudy: StandaloneStudy {
                 "People have ten features and a value of each of five attributes; an outcome is the mean of five linear functions, one a "
                     + "value.",
                 "Regret is against the best linear function of each group in hindsight. Sorted people come combination after combination.",
-                "The learners are ridge regressions with the forecast of Vovk, Azoury and Warmuth; the paper's settings are not confirmed.",
+                "The learners are ridge regressions with a penalty of 1, the default of the authors' code (krishnacharya/multidecomp). "
+                    + "They use the forecast of Vovk, Azoury and Warmuth; that code uses the plain ridge forecast, clipped to 0…1.",
             ], seeds: 20, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.017))
     }
 

@@ -128,7 +128,8 @@ struct SRUMStudy: StandaloneStudy, StatesOwnUse {
         notes: [
             "The study shows no images and no flow matching: a drawing is a grid of six letters, written token by token. The judge's "
                 + "questions are reconstructed, and the weights follow the released code, in which no region is pushed away.",
-            "The paper's pull towards a better candidate is left out, since the choice of that candidate is not confirmed.",
+            "The paper's pull towards an anchor image is left out. In the authors' set-up (WayneJin0918/SRUM) the anchor is the scored "
+                + "image itself, so that term adds a constant to the weight of every region.",
             "A caption names its objects' cells, so no regions have to be found. Responses that are no picture are dropped in all arms.",
             "Drawings are sampled at temperature 1, so a gain may be no more than a lower temperature would give.",
         ] + PictureArms.notes, seeds: 4)

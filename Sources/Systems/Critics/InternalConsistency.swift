@@ -17,8 +17,8 @@ public struct InternalConsistency: SelfTaughtRecipe, ImitationRecipe {
     public static let departures = [
         "The survey proposes a frame and no single algorithm; signals of its response layer are settings here, those of its latent and "
             + "decoding layers are measured in the study, where they decide nothing.",
-        "The exact definition of consistency in the paper is not confirmed: here it is the share of the most frequent answer, or the "
-            + "negative entropy of the answers.",
+        "Consistency is the share of the most frequent answer, or the negative entropy of the answers. The paper's source "
+            + "(IAAR-Shanghai/ICSFSurvey) prescribes no single measure; its examples are negative entropy and negative variance.",
     ]
 
     public static let metrics = [

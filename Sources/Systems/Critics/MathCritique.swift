@@ -20,7 +20,10 @@ public struct MathCritique: Recipe {
         "The critic is a copy of the policy, and is trained until a generation is promoted; the paper's is trained once, on 76,321 "
             + "critiques.",
         "Training continues from the incumbent; the paper starts from the base in each iteration. Self-talk data are left out.",
-        "The number of trials, their threshold and the allocation to hard problems are not confirmed.",
+        "Only some wrong responses are refined, and more often if their problem has no right sample. The authors' code "
+            + "(WooooDyy/MathCritique) critiques every wrong response once, refines each equally often whatever the critic's verdict, and "
+            + "keeps at most one right refinement of each.",
+        "The number of trials and their threshold are not confirmed.",
     ]
 
     public static let metrics = [

@@ -20,6 +20,7 @@ public struct OnlineRLHF: Recipe {
             + "in.",
         "The reference is the policy before the first round, as in the paper's theory; its code takes the policy before each round. A "
             + "round learns its own pairs only, as the code does.",
+        "Settings marked 'in its code' are from RLHFlow/RLHF-Reward-Modeling, for a reward model of 8 billion parameters.",
     ]
 
     public static let preferences: PreferenceSource? = .ownOrGiven(setting: "judged")
@@ -37,8 +38,8 @@ public struct OnlineRLHF: Recipe {
         public var judged = ResponseOrigin.sampled
         @Setting("pairs that teach the reward model (paper: open data sets)", 1...CountLimits.items) public var preferences = 600
         @Setting("label noise for experiments: the chance that a sampled preference is flipped", 0...0.5) public var noise = 0.0
-        @Setting("passes of the reward model over the preferences (paper: not confirmed)", 1...100) public var rewardEpochs = 2
-        @Setting("the reward model's learning rate (paper: not confirmed)", 1e-9...1) public var rewardLearningRate: Float = 3e-4
+        @Setting("passes of the reward model over the preferences (paper: 1 in its code)", 1...100) public var rewardEpochs = 2
+        @Setting("the reward model's learning rate (paper: 2e-6 in its code)", 1e-9...1) public var rewardLearningRate: Float = 3e-4
         @Setting("rounds of sampling and learning in a generation; 1 = offline (paper: 3)", 1...CountLimits.repetitions) public var rounds =
             3
         @Setting("problems of all rounds together (paper: 60,000)", 1...CountLimits.items) public var problems = 960

@@ -13,7 +13,10 @@ public struct TSR: SelfTaughtRecipe, PreferenceRecipe {
     public static let departures = [
         "The base must be able to answer and to judge; the paper fine-tunes it on instructions and judgements first.",
         "A score is the expectation over the scale, read from logprobs; the paper's judge writes a justification and a number.",
-        "β, learning rate and the judge's prompt are not confirmed.",
+        "The authors' judge is trained on a prompt that awards one point for each of five criteria; that prompt is not used here.",
+        "Pairs of equal scores are dropped, and the current model wins a tie with the next one. By default the authors' code keeps such "
+            + "pairs, and the next model wins the tie.",
+        "Settings marked 'in its code' are those with which TemporalSelfRewarding/TSR trains the next model.",
     ]
 
     public struct Settings: SamplingSettings, FineTuningSettings {
@@ -22,10 +25,10 @@ public struct TSR: SelfTaughtRecipe, PreferenceRecipe {
         @Setting(.temperature) public var temperature: Float = 1
         @Setting("whether the first model's responses may be rejected (paper: true)") public var past = true
         @Setting("whether the next model's responses may be chosen (paper: true)") public var future = true
-        @Setting(.beta, paper: "not confirmed") public var beta = 1.0
+        @Setting(.beta, paper: "0.1 in its code") public var beta = 1.0
         @Setting(.epochs) public var epochs = 1
         @Setting(.sequencesPerStep) public var sequencesPerStep = 64
-        @Setting(.learningRate, paper: "not confirmed") public var learningRate: Float = 5e-5
+        @Setting(.learningRate, paper: "5e-7 on 8 billion parameters in its code") public var learningRate: Float = 5e-5
         @Setting(.warmUpSteps) public var warmUpSteps = 2
 
         public init() {}

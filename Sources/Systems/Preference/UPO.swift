@@ -23,7 +23,10 @@ public struct UPO: PreferenceRecipe {
         A label is smoothed by B / (2 ln 2), which is ours: 0 where all estimators agree, and at most one half. The printed 1 / (P + 1) \
         would flip nearly every pair.
         """,
-        "The printed factor μ is read as an exponent, and the likelihood term as one for each token: neither is confirmed.",
+        "The printed factor μ is read as an exponent. The authors' code (wjn1996/Uncertainty-Preference-Optimization) has no μ: it draws "
+            + "pairs in proportion to 1 − B.",
+        "The likelihood term is a mean over tokens, as in the authors' code, whose configurations leave its weight at 0. That code smooths "
+            + "labels by a constant, 0 or 0.001, and not by a pair's uncertainty.",
     ]
 
     public static let metrics = [
@@ -62,7 +65,7 @@ public struct UPO: PreferenceRecipe {
         @Setting("learning rate of reward model and estimators (code: 2e-5)", 1e-9...1) public var criticLearningRate: Float = 1e-3
         @Setting(.temperature, paper: "0.9") public var temperature: Float = 1
         @Setting(.beta, paper: "0.1") public var beta = 1.0
-        @Setting("λ, weight of the chosen response's negative log-likelihood a token (paper: not confirmed)", 0...1000)
+        @Setting("λ, weight of the chosen response's negative log-likelihood a token (paper: 0 in its code)", 0...1000)
         public var imitation = 0.1
         @Setting(.epochs, paper: "code 3") public var epochs = 2
         @Setting(.sequencesPerStep) public var sequencesPerStep = 64
