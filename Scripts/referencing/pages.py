@@ -205,9 +205,12 @@ def routes(program: Program, page: str) -> Blocks:
 
 
 def systems(program: Program, page: str) -> Blocks:
+    def linked(system: Any) -> str:
+        outcome = ", ".join(system[key] for key in ("verdict", "finding") if key in system)
+        return f"[`{system['slug']}`](../../Atlas/{system['slug']}.md) ({outcome})" if outcome else code(system["slug"])
+
     def suggested(found: list[Any]) -> str:
-        card = "[`{slug}`](../../Atlas/{slug}.md) ({verdict})"
-        return ", ".join(card.format(**system) if "verdict" in system else code(system["slug"]) for system in found)
+        return ", ".join(map(linked, found))
 
     def row(goal: Any) -> list[str]:
         want = f"`{goal['want']}`: [{goal['summary']}]({os.path.relpath(goal['page'], 'docs/reference')})"

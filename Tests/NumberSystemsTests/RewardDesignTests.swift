@@ -25,6 +25,13 @@ import Testing
         #expect(expert.informativeness(expert.potential) > -1e-9)
     }
 
+    @Test func adaptiveRewardsDoNotTrapTheLearner() {
+        let key = SeedTree(root: 1)
+        let learning = ShapedLearning(.fourRooms(key: key), design: .adaptive(every: 50), addedStates: 0, episodes: 1024)
+        let result = learning.reinforce(ShapedLearning.Rates(policy: 0.1), key: key)
+        #expect(result.episodes < 1024 && result.changed == 0)
+    }
+
     @Test func theIntrinsicRewardFollowsItsEquation() {
         var shaping = ExploRS()
         shaping.learn(from: [(7, 0, 2)], rate: 0.1) { _ in [(0, 0.25), (1, 0.75)] }

@@ -217,11 +217,11 @@ struct MathCritiqueTests {
     @Test("a critique restates the steps up to the corrected one, and adds a teacher's cause")
     func critique() {
         let solution = SteppedSolution("1+2=3\n3*4=13\n13-1=12", to: problem("q"))
-        #expect(MathCritique.critique(of: solution.prefix(1), fault: nil) == "1: 1+2=3 yes")
+        #expect(LineCritique.text(about: solution.prefix(1), fault: nil) == "1: 1+2=3 yes")
         #expect(
-            MathCritique.critique(of: solution, fault: StepFault(solution, place: 1, repair: ["3*4=12"])) == "1: 1+2=3 yes\n2: 3*4=12 no")
+            LineCritique.text(about: solution, fault: StepFault(solution, place: 1, repair: ["3*4=12"])) == "1: 1+2=3 yes\n2: 3*4=12 no")
         let explained = StepFault(solution, place: 0, repair: ["1+3=4"], cause: "misread")
-        #expect(MathCritique.critique(of: solution, fault: explained) == "1: 1+3=4 no\nmisread")
+        #expect(LineCritique.text(about: solution, fault: explained) == "1: 1+3=4 no\nmisread")
     }
 
     @Test("the critic learns only useful critiques, as many approvals, and none of the problems that test it")

@@ -16,7 +16,9 @@ struct StepRetractionTests {
         try await shop.follow(
             S3cMath(settings: .init().with { ($0.problems, $0.stepsPerSolution, $0.epochs, $0.masks) = (4, 3, 1, masks) }))
         let corrected = [right[0], masks ? "{\(wrong[1])}" : wrong[1], "Wait: a wrong result", "[[undo]]", "[[undo]]", right[1], right[2]]
-        #expect(policy.trained.map(policy.shown).sorted() == [[whole], [corrected.joined(separator: "\n")]].flatMap { $0 + $0 }.sorted())
+        let texts: [String] = [whole, corrected.joined(separator: "\n")]
+        let expected: [String] = (texts + texts).sorted()
+        #expect(policy.trained.map(policy.shown).sorted() == expected)
         #expect(policy.trained.allSatisfy { Retraction.resolved(policy.decode($0.targets)) == whole })
     }
 
@@ -154,6 +156,31 @@ struct StepEditingTests {
         let accuracy = try #require(await shop.keptCompanions[0].companion.accuracy)
         #expect(accuracy.n == Set(withheld).count && accuracy.accuracy.value == 1 && accuracy.hasNaturalErrors == true)
         #expect(await shop.spent.optimizerSteps == 0)
+    }
+
+    @Test("SPC's writing critic reads numbered lines, and is rewarded for critiques with the right verdict")
+    func writtenCritiques() async throws {
+        @Sendable func isWrong(_ prompt: String) -> Bool { ["$2", "$9", "$18"].contains { prompt.contains($0) } }
+        let policy = StepWriter { prompt, member in
+            guard prompt.contains(LineCritique.request) else { return Self.editor(prompt, member) }
+            if member == 2 { return String(repeating: "yes\n", count: 1000) }
+            return (member == 0 ? "sound\n" : "unsound\n") + (isWrong(prompt) == (member == 0) ? "no" : "yes")
+        }
+        let shop = try await policy.workshop()
+        let settings = SPC.Settings().with {
+            $0.problems = 30
+            $0.moves = 3
+            $0.critiques = 3
+        }
+        try await shop.follow(SPC(settings: settings))
+        let critiques = policy.trained.filter { policy.decode($0.context).contains(LineCritique.request) }
+        let rewarded = critiques.filter { $0.behavior != nil }
+        #expect(!rewarded.isEmpty && rewarded.allSatisfy { $0.advantages[0] == (policy.decode($0.targets).hasPrefix("sound") ? 1 : -1) })
+        #expect(3 * rewarded.count { $0.advantages[0] == 1 } == rewarded.count)
+        #expect(critiques.count > rewarded.count && critiques.allSatisfy { policy.decode($0.context).contains("\n1: ") })
+        #expect(await shop.metrics["critic/step_accuracy"] == 1)
+        let kept = try #require(await shop.keptCompanions[0].companion.question)
+        #expect(kept.numbersLines == true)
     }
 
     @Test("a move that cannot be judged has no reward")

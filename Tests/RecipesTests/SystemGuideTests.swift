@@ -33,7 +33,11 @@ struct SystemGuideTests {
 
     @Test("the program's verdicts are those of the Atlas")
     func verdicts() throws {
-        let lines = try Self.recordedVerdicts().sorted { $0.key < $1.key }.map { "        \"\($0.key)\": .\($0.value)," }
+        let lines = try Self.records().sorted { $0.slug < $1.slug }.map { (record: Record) in
+            let finding: String = record.finding.map { ".\($0)" } ?? "nil"
+            let lead: String = record.lead.map { "\"\($0.inWords)\"" } ?? "nil"
+            return "        \"\(record.slug)\": Entry(.\(record.verdict), \(finding), \(lead)),"
+        }
         try Self.expect(lines, in: "Sources/Systems/Guide/RecordedVerdicts.swift", at: { $0.hasPrefix("        \"") })
         #expect(lines.count > 100)
     }
@@ -69,6 +73,7 @@ struct SystemGuideTests {
             let winners = all.count { $0.realModel?.wins == true }
             #expect(advice.recommended.prefix(winners).count { $0.realModel?.wins == true } == winners, "\(advice.have) \(advice.want)")
             #expect(advice.recommended.filter { $0.realModel?.loses == true }.map(\.slug) == [])
+            #expect(advice.recommended.filter { $0.finding == .loses && $0.realModel?.wins != true }.map(\.slug) == [])
         }
         let lead = try #require(RecordedLeads.bySlug["aspl"]).inWords
         let labels = SystemGuide.text(of: try SystemGuide.advice(want: "labels"))
@@ -84,11 +89,20 @@ struct SystemGuideTests {
         #expect(only.command?.hasPrefix("autodidact improve ") == true)
         #expect(
             only.recommended.map(\.slug) == ["expert-iteration", "grpo"] && only.recommended.map(\.standing) == ["baseline", "baseline"])
-        let verdict = try Self.recordedVerdicts()["nft"]
+        let verdict = try Self.records().first { $0.slug == "nft" }?.verdict
         #expect(only.others.first { $0.slug == "nft" }?.standing == verdict?.rawValue)
         let (text, whole) = (SystemGuide.text(of: advice), SystemGuide.text(of: advice, showsOthers: true))
         #expect(text.contains("autodidact run grpo --task") && text.contains("no promise about your data"))
         #expect(!text.contains("sppo") && text.contains("more with --all") && whole.contains("sppo"))
+    }
+
+    @Test("a loss in a study stands beside the verdict, with its figure")
+    func loss() throws {
+        let system = try #require(SystemCatalogue.known.first { $0.finding == .loses })
+        let lead = try #require(RecordedVerdicts.bySlug[system.slug]?.lead)
+        let text = SystemGuide.text(of: try SystemGuide.advice(), showsOthers: true)
+        #expect(lead.hasPrefix("lost to ") && system.standingInWords.contains(lead) && text.contains(lead))
+        #expect(text.contains(system.standing + ", loses") && text.contains(StudyFinding.loses.meaning))
     }
 
     @Test("a goal alone is looked up in every situation")
@@ -99,7 +113,7 @@ struct SystemGuideTests {
     @Test("systems that the process does not know are left out, and so are goals without any")
     func unknownSystems() throws {
         let advice = try SystemGuide.advice(have: "stream", want: nil, among: SystemCatalogue.all)
-        #expect(advice.first?.recommended.map(\.slug) == ["reloop2"] && !advice.contains { $0.want == "forecast" })
+        #expect(advice.first?.others.map(\.slug) == ["reloop2"] && !advice.contains { $0.want == "forecast" })
         #expect(
             SystemGuide.text(of: try SystemGuide.advice(have: nil, want: "forecast", among: SystemCatalogue.all)).contains(
                 "none of the systems"))
@@ -124,14 +138,16 @@ struct SystemGuideTests {
         #expect(lines.count <= 24 && lines.allSatisfy { $0.count <= 110 } && lines.first?.contains("autodidact improve") == true)
     }
 
-    private static func recordedVerdicts() throws -> [String: StudyVerdict] {
-        struct Record: Decodable {
-            let slug: String
-            let verdict: StudyVerdict
-        }
-        return try FileManager.default.contentsOfDirectory(at: root.appendingPathComponent("Atlas"), includingPropertiesForKeys: nil)
+    private struct Record: Decodable {
+        let slug: String
+        let verdict: StudyVerdict
+        let finding: StudyFinding?
+        let lead: StudyLead?
+    }
+
+    private static func records() throws -> [Record] {
+        try FileManager.default.contentsOfDirectory(at: root.appendingPathComponent("Atlas"), includingPropertiesForKeys: nil)
             .filter { $0.pathExtension == "json" }.map { try JSONDecoder().decode(Record.self, from: Data(contentsOf: $0)) }
-            .reduce(into: [:]) { $0[$1.slug] = $1.verdict }
     }
 
     /// Expects these lines in a file, at the first block of lines that match; RECORD=1 writes them there.

@@ -60,7 +60,7 @@ struct AtlasPageTests {
         let files = try files()
         #expect(files.keys.sorted() == ["/r/Atlas/nft.md", "/r/docs/ATLAS.md", "/r/docs/atlas/nft-mean-8.svg", "/r/docs/atlas/nft.svg"])
         let (page, card) = (try #require(files["/r/docs/ATLAS.md"]), try #require(files["/r/Atlas/nft.md"]))
-        #expect(page.contains("| [NFT \\| <b>](../Atlas/nft.md) | **partly** by earlier rules | 1.00 M | 1 min 2 s |"), "\(page)")
+        #expect(page.contains("| [NFT \\| <b>](../Atlas/nft.md) | **partly** by earlier rules | – | 1 min 2 s |"), "\(page)")
         #expect(page.contains("Of 1 systems: 1 partly.") && !page.contains("Other measurements"))
         for verdict in StudyVerdict.allCases { #expect(page.contains("| \(verdict.rawValue) | ")) }
         for words in [
@@ -166,6 +166,19 @@ struct AtlasPageTests {
         #expect(card.contains("With M, `nft:floor=1` reached 60.0 % on rows.") && !card.contains("spear"))
         #expect(card.contains("is within the noise of its tuned baseline, `grpo`: +2.0 points [−1.0, 5.0] against 58.0 %."))
         #expect(card.contains("**loses to** the best plain method, `hard-em`: −10.0 points [−15.0, −5.0] against 70.0 %."))
+    }
+
+    @Test("page, card and terminal show the finding and the lead beside the verdict")
+    func lead() throws {
+        let fields = """
+            "finding": "loses", "lead": {"arm": "nft", "baseline": "rft", "measurement": "mean@8", "unit": "share", "estimate": -0.21,
+            "low": -0.25, "high": -0.17, "smallestEffect": 0.02, "isBaselineUntuned": true, "isQuantity": true}, "clauses": [], "seeds": 3,
+            """
+        let record = try JSONDecoder().decode(StudyRecord.self, from: Data(Self.record.replacing(#""seeds": 3,"#, with: fields).utf8))
+        #expect(AtlasPage.markdown([record]).contains("| **partly, loses** | −21.0 [−25.0, −17.0]\\* |"))
+        for text in [studyText(record, color: .none), try AtlasCard.markdown(record, page: "ATLAS.md")] {
+            #expect(text.contains("'nft' lost to 'rft' (untuned): −21.0 [−25.0, −17.0] points") && text.contains("loses"))
+        }
     }
 
     @Test("a study on a terminal says its verdict first")
@@ -285,6 +298,8 @@ struct AtlasPageTests {
         for record in records {
             let isCurrent = try Self.rounded(record.judgedAnew()) == Self.rounded(record)
             #expect(isCurrent, "\(record.slug): run autodidact study --atlas")
+            let failsPerfectly = record.checks.contains { $0.weight != .reported && $0.isOpen == true && $0.figures.first?.estimate == 1 }
+            #expect(!failsPerfectly, "\(record.slug) has too few problems for a perfect result to pass")
             let isCopied = record.arms.contains { $0.low == $0.high && $0.estimate != 0 }
             #expect(record.hasEarlierVerdict || !isCopied, "\(record.slug)")
         }
@@ -304,6 +319,6 @@ struct AtlasPageTests {
         }
         let orphans = Set(present.filter { $0.hasSuffix(".md") || $0.hasSuffix(".svg") }).subtracting(files.map(\.url.path))
         #expect(orphans.isEmpty)
-        #expect(try #require(files.last).text.split(whereSeparator: \.isWhitespace).count < 2500)
+        #expect(try #require(files.last).text.split(whereSeparator: \.isWhitespace).count < 3000)
     }
 }

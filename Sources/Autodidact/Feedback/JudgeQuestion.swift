@@ -35,6 +35,8 @@ public struct JudgeQuestion: Sendable, Hashable, Codable {
     public var request: String?
     /// Whether a score that is read from logprobs is the probability of 100 instead of the expectation.
     public var readsTopScore = false
+    /// True if the lines of a response are numbered, so that reasons can refer to them; otherwise nil.
+    package var numbersLines: Bool?
 
     /// Creates a question.
     public init(_ kind: Kind = .verdict, reasonTokens: Int = 0, rubric: String? = nil, request: String? = nil) {
@@ -61,7 +63,8 @@ public struct JudgeQuestion: Sendable, Hashable, Codable {
     public func prompt(about responses: [String], to question: Question) -> String {
         precondition(responses.count == (comparesTwo ? 2 : 1), "a \(kind.rawValue) is not given on \(responses.count) responses")
         let asked = (criterion.map { Self.criterionMark + $0 + "\n" } ?? "") + question.prompt
-        let shown = FeedbackPrompts.showing(responses.map(\.withoutOuterSpace), to: asked)
+        let texts: [String] = responses.map(\.withoutOuterSpace)
+        let shown = FeedbackPrompts.showing(numbersLines == true ? texts.map(Self.numbered) : texts, to: asked)
         return (rubric.map { "Rubric: \($0)\n" } ?? "") + shown + (request ?? usualRequest) + "\n"
     }
 
@@ -113,8 +116,14 @@ public struct JudgeQuestion: Sendable, Hashable, Codable {
 
     /// A digest of all that decides its prompts and readings.
     package var digest: String {
-        let parts = [kind.rawValue, "\(reasonTokens)", rubric ?? "", request ?? "", "\(readsTopScore)"] + [criterion].compactMap(\.self)
+        var parts = [kind.rawValue, "\(reasonTokens)", rubric ?? "", request ?? "", "\(readsTopScore)"] + [criterion].compactMap(\.self)
+        if numbersLines == true { parts.append("numbered lines") }
         return String(ContentHash.hexadecimal(of: parts.joined(separator: "\u{0}")).prefix(16))
+    }
+
+    /// A solution with numbered lines, to which a critique can refer.
+    package static func numbered(_ solution: String) -> String {
+        solution.split(whereSeparator: \.isNewline).enumerated().map { "\($0 + 1): \($1)" }.joined(separator: "\n")
     }
 
     /// The text before a criterion.

@@ -57,18 +57,21 @@ struct RecipesCommand: ParsableCommand {
             let systems = SystemCatalogue.known
             let rows = systems.map { system in
                 let card = system.recipe?.card
+                // Scripts read the other columns, so those keep their places and values.
+                let finding: String = system.finding.map { "[\($0.rawValue)] " } ?? ""
                 return [
                     system.slug, system.form.rawValue, system.standing, system.arxiv, card?.feedback.inShort ?? "",
-                    card?.interaction.rawValue ?? "", system.summary,
+                    card?.interaction.rawValue ?? "", finding + system.summary,
                 ]
             }
+            let words: [String] = systems.map(\.standing) + systems.compactMap(\.finding?.rawValue)
             try console.show(
                 // Scripts run every entry of this list on a language model, so by default it holds only such recipes.
                 systems.filter { all || $0.isLanguageRecipe }.map(SystemLine.init),
                 text: table(
                     columns: ["system", "form", "verdict", "arXiv", "reward", "task", "summary"].map { TextColumn($0) }, rows: rows,
                     width: console.width, color: console.color)
-                    + "\n\n" + SystemGuide.legend(for: systems.map(\.standing)) + "\n" + ending)
+                    + "\n\n" + SystemGuide.legend(for: words) + "\n" + ending)
         }
     }
 
@@ -104,7 +107,7 @@ struct RecipesCommand: ParsableCommand {
 private struct SystemLine: Encodable {
     let system: SystemEntry
 
-    private enum CodingKeys: CodingKey { case slug, name, family, arxiv, summary, form, needs, hasStudy, verdict, ownUse }
+    private enum CodingKeys: CodingKey { case slug, name, family, arxiv, summary, form, needs, hasStudy, verdict, finding, ownUse }
 
     func encode(to encoder: any Encoder) throws {
         var container = encoder.container(keyedBy: CodingKeys.self)
@@ -118,6 +121,7 @@ private struct SystemLine: Encodable {
         try container.encode(system.form, forKey: .form)
         try container.encode(system.study != nil, forKey: .hasStudy)
         try container.encodeIfPresent(system.verdict, forKey: .verdict)
+        try container.encodeIfPresent(system.finding, forKey: .finding)
         try container.encode(system.ownUse, forKey: .ownUse)
     }
 }
@@ -224,6 +228,8 @@ struct RecipeDescription: Encodable {
     let ownUse: OwnUse
     /// The verdict of its study; absent if none is recorded.
     let verdict: StudyVerdict?
+    /// A result of its study that the verdict alone would hide; absent if there is none.
+    let finding: StudyFinding?
     private let verdictText: String
     /// Its own figures.
     private let figures: [MetricCard]
@@ -234,13 +240,14 @@ struct RecipeDescription: Encodable {
     /// Its source text, if the repository is at hand.
     let source: String?
 
-    private enum CodingKeys: CodingKey { case recipe, paper, settings, fits, notes, metrics, ownUse, verdict, file, source }
+    private enum CodingKeys: CodingKey { case recipe, paper, settings, fits, notes, metrics, ownUse, verdict, finding, file, source }
 
     init(_ type: any Recipe.Type, of system: SystemEntry) {
         let card = type.card
         (recipe, paper, settings) = (RecipeEntry(type), card.paper, defaultSettings(of: type))
         fits = system.isLanguageRecipe ? RecipeCatalogue.tasks(fitting: type).map(\.slug) : []
         (ownUse, verdict, verdictText) = (system.ownUse, system.verdict, system.verdictText)
+        finding = system.finding
         (notes, figures, file) = (type.notes, type.metrics, system.file)
         metrics = figures + MetricCard.shared
         takesFiles = card.interaction != .environment

@@ -217,7 +217,7 @@ struct A2PRStudy: NumberSystem {
                     by: "beats TD3+BC", "beats cloning"),
                 .clause("The actions that a VAE proposes add to the logged ones.", by: "the VAE matters"),
                 .clause("The constraint still protects against actions that the log does not support.", by: "the anchor matters"),
-                .untested("It is the state of the art on D4RL.", because: "that benchmark and its other methods are not run"),
+                .beyondMiniature("It is the state of the art on D4RL.", because: "that benchmark and its other methods are not run"),
             ],
             planned: ["On logs that are 90 % random, A2PR has a higher return than behaviour cloning and TD3+BC."],
             units: ["score": .share], quantity: StudyQuantity("score", title: "share of the 40 allowed steps that is left at the goal"),
@@ -231,7 +231,8 @@ struct A2PRStudy: NumberSystem {
             ], seeds: 7,
             baselineTuning:
                 "A2PR, its form without VAE and TD3+BC each tried α = 2.5, 10 and 40 on two pilot seeds, and follow their best. "
-                + "For TD3+BC that is the greatest, which leaves little of its constraint. Nothing else was tuned.")
+                + "For TD3+BC that is the greatest, which leaves little of its constraint. Nothing else was tuned."
+        ).comparing("a2pr", with: "cloning", "td3", "td3+bc")
     }
 
     var criteria: [StudyCriterion] {

@@ -1,7 +1,7 @@
 /// The rewards that an expert who knows the optimal policy designs: potential shaping, ExpRD and ExpAdaRD (arXiv:2503.21949).
 ///
 /// With the target policy π_T fixed, Q_R is linear in R, so ExpRD and ExpAdaRD are linear programs under these constraints:
-/// R differs from the original only in a few states, |R| ≤ R_max, and Q_R(s, π_T(s)) − Q_R(s, a) ≥ δ(s) for each action that is not
+/// R differs from the original only in chosen states, |R| ≤ R_max, and Q_R(s, π_T(s)) − Q_R(s, a) ≥ δ(s) for each action that is not
 /// optimal, where δ(s) is the least original gap. The last keeps every optimal policy under R optimal under the original reward.
 struct ExpertRewards: Sendable {
     /// The lookaheads h of ExpRD's informativeness, in steps.
@@ -66,13 +66,17 @@ struct ExpertRewards: Sendable {
         return -losses.reduce(0, +) / Double(losses.count)
     }
 
-    /// ExpAdaRD: the reward that maximises Σ_s μ_T(s) μ_L(s) Cov_{a ~ π_L}[A_T(s, a), R(s, a)] for a learner's policy π_L.
+    /// ExpAdaRD: the reward that maximises Σ μ_T(s) μ_L(s) π_L(a|s)² A_T(s, a) R(s, a), with A_T and R centred under the learner's π_L.
     func adapted(to policy_SA: [Double], on states: [Int]) -> [Double] {
         let optimal_SA = gap_SA.indices.map { gap_SA[$0] > 0 ? 0 : 1 / Double(world.actions - worsePairs(of: $0 / world.actions).count) }
         let (target_S, learner_S) = (world.occupancy(of: optimal_SA), world.occupancy(of: policy_SA))
-        let slopes = states.flatMap { state in
-            let mean = world.pairs(of: state).reduce(0) { $0 + policy_SA[$1] * gap_SA[$1] }
-            return world.pairs(of: state).map { target_S[state] * learner_S[state] * policy_SA[$0] * (mean - gap_SA[$0]) }
+        let slopes: [Double] = states.flatMap { state -> [Double] in
+            let pairs = world.pairs(of: state)
+            let meanGap: Double = pairs.reduce(0) { $0 + policy_SA[$1] * gap_SA[$1] }
+            let weight_A: [Double] = pairs.map { policy_SA[$0] * policy_SA[$0] * (meanGap - gap_SA[$0]) }
+            let total: Double = weight_A.reduce(0, +)
+            let visits: Double = target_S[state] * learner_S[state]
+            return zip(pairs, weight_A).map { pair, weight in visits * (weight - policy_SA[pair] * total) }
         }
         let size = slopes.reduce(Double.leastNormalMagnitude) { max($0, abs($1)) }
         return solve(on: states, objective: slopes.flatMap { [$0 / size, -$0 / size] }, further: [])

@@ -198,7 +198,8 @@ struct HILPStudy: NumberSystem {
             baselineTuning:
                 "On one pilot seed, HILP, goal IQL and raw directions tried β = 3 and 10; HILP and both learners for goals tried "
                 + "the learning rates 1e-3 and 3e-3. Goal IQL also tried the discount 0.9, and cloning 0.9 and 0.8, which draw nearer "
-                + "goals. Each follows its best.")
+                + "goals. Each follows its best."
+        ).comparing("hilp", with: "goal cloning", "goal iql")
     }
 
     var criteria: [StudyCriterion] {

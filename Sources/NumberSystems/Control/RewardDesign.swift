@@ -186,20 +186,20 @@ struct RewardDesignStudy: NumberSystem {
             curves: [],
             notes: [
                 "Not shown: neural learners, stochastic transitions, or a gain of the recipe, which shares the study's ExploRS but has "
-                    + "another policy gradient. Reconstructed: the weights of states in ExpAdaRD's criterion, the worlds "
-                    + "and the critic's rate.",
+                    + "another policy gradient. Reconstructed: the worlds and the critic's rate.",
                 "Returns are exact, and under the original reward. A learner that never reaches 90 % counts with its whole budget.",
-                "ExpRD chooses five states beside the goal, and ExpAdaRD designs rewards in the same states. Potential shaping uses the "
-                    + "optimal values, and changes the reward in all states.",
-                "ExpAdaRD's criterion assumes a learner that looks one step ahead, but REINFORCE uses whole returns. On pilot seeds "
-                    + "its designs were mostly penalties, learning slowed, and revising them changed nothing. That may be a fault of this "
-                    + "reconstruction.",
+                "ExpRD chooses five states beside the goal. ExpAdaRD designs the rewards of all states but the goal, and so has more "
+                    + "freedom. Potential shaping uses the optimal values, and changes the reward in all states.",
+                "ExpAdaRD's criterion follows the authors' code (machine-teaching-group/aamas2024-informativeness-of-reward-functions), "
+                    + "whose rewards are shared within nine overlapping blocks of the grid. On pilot seeds, rewards that were shared "
+                    + "within rooms or tiles, or limited to five states, made learning far slower than no design.",
                 "ExploRS does not guarantee the optimal policy; the share of states in which its last reward changes it is reported.",
-            ], seeds: 20,
+            ], seeds: 20, draw: 1, pilot: StudyPilot(.partly, shows: 1.1, isOtherDesign: true),
             baselineTuning:
                 "On eight pilot runs in each world, every arm tried five or six learning rates of REINFORCE, with and without a value "
                 + "baseline, and the count bonus tried the weights 0.01, 0.1 and 1. Each uses its best. Q-learning and the rate of "
-                + "the intrinsic reward were not tuned. Runs vary widely, so these choices are noisy.")
+                + "the intrinsic reward were not tuned. Runs vary widely, so these choices are noisy."
+        ).comparing("ExploRS", with: "original", "count bonus", on: Self.chain, lowerIsBetter: true)
     }
 
     var criteria: [StudyCriterion] {
@@ -253,8 +253,12 @@ struct RewardDesignStudy: NumberSystem {
             arm("original", "the reward at the goal alone", .original, rooms: fast, chain: (.original, Rates(policy: 1))),
             arm("potential", "shaping by the optimal values", .potential, rooms: slow),
             arm("ExpRD", "an expert's rewards in a few states", .sparse, rooms: Rates(policy: 3)),
-            arm("designed once", "ExpAdaRD's rewards for the first policy, never revised", .adaptive(every: .max), rooms: Rates(policy: 1)),
-            arm("ExpAdaRD", "an expert's rewards, revised for the learner's policy", .adaptive(every: 5), rooms: Rates(policy: 1)),
+            arm(
+                "designed once", "ExpAdaRD's rewards for the first policy, never revised", .adaptive(every: .max), rooms: Rates(policy: 0.1)
+            ),
+            arm(
+                "ExpAdaRD", "an expert's rewards, revised for the learner's policy every 50 episodes", .adaptive(every: 50),
+                rooms: Rates(policy: 0.1)),
             arm(
                 "count bonus", "a bonus for rarely visited states", .selfMade(bonus: 0.01, rate: 0),
                 rooms: Rates(policy: 30, baseline: 0.1), chain: (.selfMade(bonus: 0.1, rate: 0), slow)),

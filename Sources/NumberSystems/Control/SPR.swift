@@ -212,7 +212,7 @@ struct SPRStudy: NumberSystem {
                     "Predicting its own latents several steps ahead lets a Q-learner gain more from few steps.",
                     by: "beats Q-learning", "the future matters"),
                 .clause("Augmenting the observations improves it further.", by: "augmentation helps"),
-                .untested("It sets a record on Atari after 100,000 steps.", because: "no game and no image takes part"),
+                .beyondMiniature("It sets a record on Atari after 100,000 steps.", because: "no game and no image takes part"),
             ],
             planned: ["On a noisy grid, after 5,000 steps, Q-learning with latent prediction has a higher return than without."],
             departures: ["A maze with continuous positions and four moves stands for the grid, and there are 3,000 steps."],
@@ -230,7 +230,8 @@ struct SPRStudy: NumberSystem {
             ], seeds: 12,
             baselineTuning:
                 "Q-learning and SPR each tried the learning rates 3e-4, 1e-3 and 3e-3 on two pilot seeds, and follow their best. "
-                + "The controls follow SPR. Nothing else was tuned, not even the weight of the prediction loss.")
+                + "The controls follow SPR. Nothing else was tuned, not even the weight of the prediction loss."
+        ).comparing("spr", with: "q-learning")
     }
 
     var criteria: [StudyCriterion] {

@@ -33,11 +33,13 @@ struct ShapedLearning: Sendable {
         (self.world, self.design, self.episodes, goal, expert) = (
             world, design, episodes, 0.9 * world.optimalReturn(), ExpertRewards(world)
         )
+        let unrewarded: [Int] = (0..<world.states).filter { world.reward_SA[world.pairs(of: $0)].allSatisfy(\.isZero) }
         designed =
             switch design {
             case .original, .selfMade: ([], world.reward_SA)
             case .potential: ([], expert.potential)
-            case .sparse, .adaptive: expert.sparse(adding: addedStates)
+            case .sparse: expert.sparse(adding: addedStates)
+            case .adaptive: (unrewarded, world.reward_SA)
             }
     }
 

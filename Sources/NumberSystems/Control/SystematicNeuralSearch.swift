@@ -155,7 +155,7 @@ struct SystematicNeuralSearchStudy: NumberSystem {
             ], seeds: 10,
             baselineTuning: "On 20 pilot mazes, the random walk held its direction for 1 to 32 steps, and the search tried suppressions "
                 + "of 3 to 100, without fatigue and with fatigues of 0.1 to 1. Each uses its best; the exact table uses those of SNS."
-        )
+        ).comparing("SNS", with: "random walk", "fixed graph")
     }
 
     var criteria: [StudyCriterion] {

@@ -184,7 +184,8 @@ struct TALPGStudy: NumberSystem {
             baselineTuning:
                 "All three learned rules tried three pairs of rate and deviation on one pilot seed; one pair was best for LPG and "
                 + "TA-LPG, and within 0.01 of the best for the rate schedule. The hand-designed rule takes the best of 20 settings on "
-                + "the training worlds of each seed.")
+                + "the training worlds of each seed."
+        ).comparing("TA-LPG", with: "hand-designed", "LPG", "rate schedule")
     }
 
     var criteria: [StudyCriterion] {

@@ -187,7 +187,7 @@ struct AlignPropStudy: NumberSystem {
                 .clause("Reward gradients reach a higher reward than policy gradients with as many reward queries.", by: "beats GRPO"),
                 .clause("Randomised truncation does better than a gradient through the last step only.", by: "beats the last step"),
                 .clause("It over-optimises less than a gradient through all steps.", by: "stays closer to the data"),
-                .untested("Adapters and checkpointing keep its memory feasible.", because: "the model is too small to need them"),
+                .beyondMiniature("Adapters and checkpointing keep its memory feasible.", because: "the model is too small to need them"),
             ],
             planned: [
                 "At equal queries, randomised truncation has a higher exact reward than GRPO and than the last step alone.",
@@ -205,7 +205,8 @@ struct AlignPropStudy: NumberSystem {
                 "A sample is on the data if it lies within three deviations of one of the eight dots. All weights are tuned, not adapters.",
             ], seeds: 8,
             baselineTuning: "Each arm has its best learning rate of 0.003, 0.01 and 0.03 on one pilot seed, and GRPO the better of 4 "
-                + "and 8 updates a batch.")
+                + "and 8 updates a batch."
+        ).comparing("randomised", with: "GRPO")
     }
 
     var criteria: [StudyCriterion] {

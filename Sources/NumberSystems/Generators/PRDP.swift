@@ -128,7 +128,8 @@ struct PRDPStudy: NumberSystem {
                 .clause("Reward difference prediction gains as much reward as the policy gradient.", by: "as much reward as GRPO"),
                 .clause("Its solution is the optimum of reward with a KL penalty.", by: "near the optimum"),
                 .clause("Proximal updates make it stable.", by: "the clip helps"),
-                .untested("It stays stable on 100,000 prompts, where the policy gradient fails.", because: "the task has two inputs"),
+                .beyondMiniature(
+                    "It stays stable on 100,000 prompts, where the policy gradient fails.", because: "the task has two inputs"),
             ],
             planned: ["It is within noise of the policy gradient, ends near the known optimum, and is better with the clip than without."],
             units: ["reward": .share, "distance": .share], quantity: StudyQuantity("reward", title: "mean reward of new samples"),
@@ -137,15 +138,18 @@ struct PRDPStudy: NumberSystem {
                 "Not shown: images, text prompts, or models beyond 10,000 weights. Reconstructed: nothing of the loss; the paper's "
                     + "settings are not confirmed.",
                 "GRPO on a denoiser is DDPO, here with a clip for each coordinate and no KL penalty; all arms draw equally many samples.",
+                "Even the optimum at β = 0.1 earns less reward than GRPO without a penalty, so reward is compared at β = 0.01. That arm "
+                    + "inherits its rate, and all distances are from the optimum at 0.1.",
                 "The distance is the total variation, over the eight dots and the rest of the plane, from the base model's samples "
                     + "weighted by exp(reward / β). A denoiser cannot move its first noise, so 0 is out of reach.",
-            ], seeds: 6,
-            baselineTuning: "GRPO and PRDP each tried the rates 3e-4, 1e-3 and 3e-3 on another seed; the last gave both the most reward.")
+            ], seeds: 6, draw: 1, pilot: StudyPilot(.undecided, shows: 0.014, isOtherDesign: true),
+            baselineTuning: "GRPO and PRDP each tried the rates 3e-4, 1e-3 and 3e-3 on another seed; the last gave both the most reward."
+        ).comparing("weak penalty", with: "grpo")
     }
 
     var criteria: [StudyCriterion] {
         [
-            .holdsUp("as much reward as GRPO", "prdp", against: "grpo", on: "reward", within: 0.05, weight: .core),
+            .holdsUp("as much reward as GRPO", "weak penalty", against: "grpo", on: "reward", within: 0.05, weight: .core),
             .isBelow(0.15, "near the optimum", "prdp", on: "distance", weight: .core),
             .exceeds("the clip helps", "unclipped", over: "prdp", on: "distance", weight: .required),
             .learns("prdp", on: "reward"),
@@ -164,12 +168,14 @@ struct PRDPStudy: NumberSystem {
                 return Self.measure(tuned, base: base, beta: prdp.beta, samples: samples, key: seed("test"))
             }
         }
+        let weak = prdp.with { $0.beta = 0.01 }
         let unclipped = prdp.with { $0.clip = 1e6 }
         return [
             arm("base", "the pretrained denoiser", "", nil),
             arm("grpo", "the clipped policy gradient", SettingsTree(defaults: grpo).json, GRPO(settings: grpo)),
             arm("unclipped", "reward difference prediction alone", SettingsTree(defaults: unclipped).json, PRDP(settings: unclipped)),
             arm("prdp", "with proximal updates", SettingsTree(defaults: prdp).json, PRDP(settings: prdp)),
+            arm("weak penalty", "the same with a tenth of β", SettingsTree(defaults: weak).json, PRDP(settings: weak)),
         ]
     }
 

@@ -335,7 +335,8 @@ struct SVIStudy: NumberSystem {
                 "All weights are tuned, not adapters. The bank has 12 levels, not 50, and takes four errors an update.",
             ], seeds: 8,
             baselineTuning: "Each arm has its best setting on one pilot seed. Plain training tried the learning rates 0.001, 0.004 and "
-                + "0.01; each other arm tried the error scales 0.5, 1 and 2 at 0.004, and the scale 1 at 0.01.")
+                + "0.01; each other arm tried the error scales 0.5, 1 and 2 at 0.004, and the scale 1 at 0.01."
+        ).comparing("own errors", with: "plain", "Gaussian noise")
     }
 
     var criteria: [StudyCriterion] {

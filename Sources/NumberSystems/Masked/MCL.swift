@@ -226,7 +226,7 @@ struct MCLStudy: NumberSystem {
                 .clause(
                     "A second pass over the places in the correction notebook improves both encoders.",
                     by: "the notebook helps the discriminator", "its places matter", "the notebook helps the generator"),
-                .untested(
+                .beyondMiniature(
                     "The pretrained model beats ELECTRA on GLUE and SQuAD 2.0.",
                     because: "a toy grammar has no such tasks; a linear probe is only reported"),
                 .untested("A soup of models from different courses is stronger still.", because: "no weights are averaged"),
@@ -248,7 +248,8 @@ struct MCLStudy: NumberSystem {
                     + "otherwise. Training and measurement draw from the same 1,536 sentences.",
             ], seeds: 5,
             baselineTuning: "'electra' and 'mcl' each tried the learning rates 0.003, 0.01 and 0.02 on one pilot seed. Both located the "
-                + "most errors at 0.003, which all arms use. Lower rates and other batches were not tried.")
+                + "most errors at 0.003, which all arms use. Lower rates and other batches were not tried."
+        ).comparing("mcl", with: "electra")
     }
 
     var criteria: [StudyCriterion] {

@@ -189,7 +189,8 @@ struct ReDiffStudy: NumberSystem {
                     + "therefore writes in two steps and only revises in the third.",
             ], seeds: 5,
             baselineTuning: "'unmasking' and 'rediff' each tried the learning rates 0.003, 0.01 and 0.02 on one pilot seed. All arms use "
-                + "0.01: the best for 'rediff', and within one point of the best for 'unmasking'.")
+                + "0.01: the best for 'rediff', and within one point of the best for 'unmasking'."
+        ).comparing("rediff", with: "unmasking")
     }
 
     var criteria: [StudyCriterion] {

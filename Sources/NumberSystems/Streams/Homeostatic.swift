@@ -210,7 +210,8 @@ struct HomeostaticStudy: NumberSystem {
             ], seeds: 20,
             baselineTuning: "On two pilot seeds the rates 0.02, 0.05, 0.1, 0.2, 0.3 and 0.5 were tried: as constant rates without shift "
                 + "(best 0.1) and under fast shift (0.3), and as the homeostat's initial rate under fast shift (0.2). A homeostat that "
-                + "simulated the whole batch's gradient was also tried; it did worse, and is not the authors' rule.")
+                + "simulated the whole batch's gradient was also tried; it did worse, and is not the authors' rule."
+        ).comparing("tuned homeostat", with: "constant", "best constant")
     }
 
     var criteria: [StudyCriterion] {

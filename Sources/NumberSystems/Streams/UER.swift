@@ -192,7 +192,7 @@ struct UERStudy: NumberSystem {
                     by: "beats replay", "with a small buffer", "with a large buffer"),
                 .clause("It reduces the bias towards the newest classes.", by: "less bias"),
                 .clause("The gain comes from this division of the two factors.", by: "beats swapped roles", "the norm helps"),
-                .untested(
+                .beyondMiniature(
                     "It beats the best published methods on three sets of images.", because: "there are only glyphs and plain replay"),
             ],
             planned: [
@@ -216,7 +216,8 @@ struct UERStudy: NumberSystem {
                 "The newest share is the share of test rows that get a class of the last task; without bias it is 10 %.",
             ], seeds: 20,
             baselineTuning: "On two pilot seeds each arm tried the learning rates 0.03, 0.1, 0.2, 0.3 and 0.5, and each arm with cosines "
-                + "the scales 5, 10 and 20; each uses its best. The weight of the dot products in UER's replay loss, 0.5, was not tuned.")
+                + "the scales 5, 10 and 20; each uses its best. The weight of the dot products in UER's replay loss, 0.5, was not tuned."
+        ).comparing("uer", with: "fine-tuning", "replay")
     }
 
     var criteria: [StudyCriterion] {

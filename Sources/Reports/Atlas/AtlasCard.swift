@@ -91,6 +91,7 @@ public enum AtlasCard {
         let parts: [String?] = [
             "## Result in miniature",
             "**\(record.outcome)** · \(seeds(record)) · \(model(record))\(scale(record)). The [Atlas](\(page)) explains the verdicts.",
+            record.lead.map { "**Beside the best plain baseline**, '\($0.arm)' \($0.inWords)." },
             earlierRules(record), clauses(record), armTable(record), record.baselines.map { "**Baselines.** \($0)" }, plan(record),
             criterion(record), "**Checks.**\(power(record))", checks(record),
         ]
@@ -208,7 +209,7 @@ public enum AtlasCard {
 
     private static func settings(_ recipe: any Recipe.Type, in arm: StudyArmRecord?) -> String {
         let rows = recipe.settingLines.map { key, value, help in
-            "| `\(key)` | \(value) | \(arm?.settings[key] ?? "–") | \(AtlasPage.cell(help)) |"
+            "| `\(key)` | \(value) | \(AtlasPage.cell(arm?.settings[key] ?? "–")) | \(AtlasPage.cell(help)) |"
         }
         let head = "| setting | default | in the study | meaning |\n|---|---:|---:|---|"
         return "## Settings\n\n" + (arm.map { "In the study: those of the arm *\($0.name)*.\n\n" } ?? "")

@@ -21,7 +21,7 @@ public enum AtlasPage {
         var others: [String] = []
         if users != nil { others.append("- [Simulated users](\(folder)\(usersPage)): how a served model learns from their feedback.") }
         if !runs.isEmpty { others.append("- [Runs with defaults](\(folder)\(runsPage)): the gain of each recipe under the gate.") }
-        let parts = [introduction, count(sorted), table(sorted, folder: folder), legend]
+        let parts = [introduction, count(sorted) + findings(sorted), table(sorted, folder: folder), legend]
         return (parts + (others.isEmpty ? [] : ["## Other measurements", others.joined(separator: "\n")])).joined(separator: "\n\n") + "\n"
     }
 
@@ -45,7 +45,9 @@ public enum AtlasPage {
         """
 
     private static let legend = """
-        Training tokens and time are totals over all arms and seeds. Times are those of the machine that ran the study.
+        A lead is in points, with its 95 % interval; one with three decimals has the unit that the card states. A star marks a baseline
+        that was not tuned, which favours the system. An analysis proposes no method, and has no lead. The time is that of all arms and
+        seeds, on the machine that ran the study.
 
         ## Verdicts
 
@@ -57,6 +59,14 @@ public enum AtlasPage {
         | undecided | No core check holds and one is open, or a presupposed check is open. |
         | out of reach | The model lacks an ability that the claim presupposes. |
         | ours | As reproduced, but the source states no result, so the claim is ours. |
+
+        A verdict is about the paper's claim. The first of these *findings* that applies follows it:
+
+        | finding | meaning |
+        |---|---|
+        | loses | The best plain baseline is ahead by the smallest effect, and the interval excludes 0. |
+        | fails in part | A core check fails, although the verdict is *partly* or *undecided*. |
+        | holds in miniature | Every check that counts holds, no baseline was handicapped, and only scale or images are untested. |
 
         A verdict *by earlier rules* belongs to a record that today's study cannot judge, for example because its arms have changed.
 
@@ -70,14 +80,18 @@ public enum AtlasPage {
           the smallest effect.
         - A check that does not hold is *open* if its interval includes a value that would pass, and *fails* otherwise.
         - A check that cannot fail has no vote. Intervals are not corrected for the number of checks.
+        - A *plain baseline* is the base, or an arm without the system's main idea, an oracle or a larger budget. The one with the best
+          mean counts, which is slightly against the system. Most studies named these arms after their run.
+        - A system *ties* with that baseline if the interval includes 0, or if the difference is below the smallest effect.
 
         ## How to read a card
 
         - An *arm* is one of the methods that a study compares. Its figure is the mean over seeds, with the 95 % Student-t interval, which
           for a share is cut at 0 and 100 %.
         - All arms and seeds are tested on the same sealed problems, so that interval does not include the variation between problem sets.
-        - A base is evaluated once, and has Wilson's interval over its problems. A comparison with it includes that interval in full,
-          although both arms share the problems, so it errs on the wide side.
+        - A base is evaluated once, and has Wilson's interval over its problems. A comparison with it includes the variation between
+          problems. That is paired if the record has both arms' scores by problem (`byProblem`). Otherwise the base's interval is
+          included in full, which errs on the wide side.
         - The *planned bar* is the condition for a reproduction that was set before the study was written. The card lists the study's
           departures from it, and says whether the baselines were tuned.
         - If the criteria were revised after the run, the card says so and gives the first verdict. Verdicts of earlier draws are those of
@@ -101,12 +115,24 @@ public enum AtlasPage {
             + (waiting.isEmpty ? "" : " Studies that have not run yet: \(waiting.joined(separator: ", ")).")
     }
 
+    /// The paragraph that counts leads and findings; empty without any lead.
+    private static func findings(_ records: [StudyRecord]) -> String {
+        let leads = records.compactMap(\.lead)
+        if leads.isEmpty { return "" }
+        let wins = leads.filter(\.wins)
+        let holding = records.count { $0.finding == .holdsInMiniature }
+        return "\n\nOf \(leads.count) methods, \(wins.count) clearly beat their best plain baseline, "
+            + "\(wins.count(where: \.isBaselineUntuned)) of them an untuned one, and \(leads.count(where: \.loses)) clearly lose to it. "
+            + "Claims that hold in miniature: \(holding)."
+    }
+
     private static func table(_ records: [StudyRecord], folder: String) -> String {
-        let head = "| system | verdict | training tokens | time |\n|---|---|---:|---:|"
-        let rows = records.map { record in
-            "| [\(cell(record.title))](\(folder)\(AtlasCard.name(record))) | **\(record.outcome)**"
-                + (record.hasEarlierVerdict ? " by earlier rules" : "")
-                + " | \(Figures.count(Double(record.tokens.sampled))) | \(Figures.seconds(record.measuredSeconds)) |"
+        let head = "| system | verdict | lead over the best plain baseline | time |\n|---|---|---|---:|"
+        let rows: [String] = records.map { record in
+            let system = "[\(cell(record.title))](\(folder)\(AtlasCard.name(record)))"
+            let verdict = "**\(record.outcome)**" + (record.hasEarlierVerdict ? " by earlier rules" : "")
+            let lead: String = record.lead.map { $0.figures + ($0.isBaselineUntuned ? "\\*" : "") } ?? "–"
+            return "| \(system) | \(verdict) | \(lead) | \(Figures.seconds(record.measuredSeconds)) |"
         }
         return ([head] + rows).joined(separator: "\n")
     }

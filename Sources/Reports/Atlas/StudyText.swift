@@ -11,13 +11,17 @@ public func studyText(_ record: StudyRecord, color: TerminalColor) -> String {
         case .partly, .undecided, .outOfReach, .ours: .strong
         case .notReproduced: .bad
         }
-    let heading = [
+    var heading = [
         StyledText("\(record.title) (arXiv:\(record.arxiv)) · \(record.model.name) · \(counted(record.seeds, "seed"))", .soft),
         record.isJudged
-            ? StyledText(record.outcome, style)
+            ? StyledText(record.verdict.rawValue, style)
             : StyledText("quick form: every part works; too small for a verdict, intervals or checks", .strong),
-        StyledText(),
     ]
+    if let finding = record.finding {
+        heading.append(StyledText("\(finding.rawValue): \(finding.meaning)", finding == .holdsInMiniature ? .good : .bad))
+    }
+    if let lead = record.lead { heading.append(StyledText("'\(lead.arm)' \(lead.inWords)")) }
+    heading.append(StyledText())
     // The title is reworded before the layout, since it sets the width of its column.
     let arms = table(
         columns: [
@@ -88,8 +92,8 @@ extension StudyRecord {
     /// Whether its figures may be judged; the quick form shows only that every part works, so nothing of it is.
     var isJudged: Bool { scale == .full }
 
-    /// The verdict, or "quick form".
-    var outcome: String { isJudged ? verdict.rawValue : "quick form" }
+    /// The verdict with its finding, or "quick form".
+    var outcome: String { isJudged ? verdict.rawValue + StudyFinding.suffix(finding) : "quick form" }
 
     /// Whether its verdict is one that today's rules have not confirmed.
     var hasEarlierVerdict: Bool { isJudged && (isJudgedByEarlierRules == true || clauses == nil) }
@@ -111,15 +115,6 @@ extension StudyRecord {
     /// An arm's figure, with its interval if it has one and may be judged.
     func figure(of arm: StudyArmRecord) -> String {
         quantity.text(arm.estimate) + (isJudged && arm.low < arm.high ? " " + quantity.interval(arm.low, arm.high) : "")
-    }
-
-    /// Tokens of all arms and seeds.
-    var tokens: StudyTokens {
-        arms.flatMap(\.tokens).reduce(into: StudyTokens()) {
-            $0.sampled += $1.sampled
-            $0.trained += $1.trained
-            $0.evaluated += $1.evaluated
-        }
     }
 
     /// Wall seconds of all arms and seeds.

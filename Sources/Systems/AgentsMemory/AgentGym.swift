@@ -118,7 +118,8 @@ extension AgentGym: Studied {
                 notes: [
                     "Countdown, arithmetic, keydoor, translation, choice and refusal in turn: one policy for all of them.",
                     "'cloning all' has demonstrations of as many problems as the others explore in a generation.",
-                ], seeds: 4, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.03)),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.03)
+            ).comparing("agentgym", with: "cloning", "without restart"),
             on: .allTasks.with { ($0.sampling, $0.atEnd) = ((300, 4), byTask) },
             criteria: [
                 .learns("agentgym", on: "mean@8"),

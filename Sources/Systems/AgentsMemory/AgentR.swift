@@ -280,7 +280,8 @@ extension AgentR: Studied {
                     "Forced actions are drawn uniformly from all actions and are the same for every arm; no arm has trained on these "
                         + "beginnings.",
                     "The base model's demonstrations contain mistakes and recoveries, as its demonstrator errs once in five moves.",
-                ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054, isOtherDesign: true)),
+                ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054, isOtherDesign: true)
+            ).comparing("agent-r", with: "good only"),
             criteria: [
                 .exceeds("recovers better", "agent-r", over: "good only", on: "recovery", weight: .core),
                 .exceeds("revises in time", "agent-r", over: "direct revision", on: "recovery", weight: .core),

@@ -172,7 +172,8 @@ extension CoSC: Studied {
                         + "choice makes it. 'one call' shows how much of it a policy gets by learning a better first call.",
                     "'check' is the share of wrong first results that the policy rejects, minus that of right ones.",
                     "All arms begin with one prelude, whose size was chosen on held-out problems; intervals leave out its variation.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("cosc", with: "one call", "taught chains"),
             criteria: [
                 .exceedsWithin("retries repair", "cosc", "right", over: "first call", weight: .core),
                 .isPositive("checks tell right from wrong", "cosc", on: "check", weight: .required),

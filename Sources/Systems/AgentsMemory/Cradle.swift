@@ -212,7 +212,7 @@ extension Cradle: Studied {
                 ],
                 planned: ["Removing the curation of skills or the reflection costs the most; a kept library beats one that is reset."],
                 departures: ["Only the kept library is compared with one that is reset."], baselines: .nothingToTune,
-                units: ["with the right skills": .share],
+                units: ["with the right skills": .shareOfNewProblems],
                 quantity: StudyQuantity("missions", title: "sealed missions that are completed"), curves: [],
                 notes: [
                     "This does not show that a model reflects or plans: a prelude teaches it to press the first key of the skill that it "
@@ -220,7 +220,8 @@ extension Cradle: Studied {
                     "A mission has two of 16 obstacles, each of which yields to two of three keys in a row, within ten turns. The keys are "
                         + "new for each seed. Sealed missions are new pairs of the same obstacles.",
                     "Both arms play four rounds of 16 missions. One forgets its library before each round, and is measured with its last.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("cradle", with: "reset"),
             criteria: [
                 .isPositive("follows skills", "base", on: "with the right skills", above: 0.8, weight: .presupposed),
                 .exceeds("keeping beats resetting", "cradle", over: "reset", on: "missions", weight: .core),

@@ -162,7 +162,7 @@ extension DROC: Studied {
                 claim: [
                     .clause("With distilled rules, new requests need fewer corrections than with the latest ones.", by: "beats history"),
                     .clause("They also need fewer than with the most similar correction as it was given.", by: "beats retrieval alone"),
-                    .untested("Retrieval by images finds the right knowledge.", because: "the task has no images"),
+                    .beyondMiniature("Retrieval by images finds the right knowledge.", because: "the task has no images"),
                 ],
                 planned: ["Rules need at most 60 % of the corrections without a memory, and later almost none; a raw history does worse."],
                 departures: ["The share of new requests that need a correction is measured once, after 96 corrected ones."],
@@ -177,7 +177,8 @@ extension DROC: Studied {
                         + "one time in five. Only 'droc' samples responses to try its notes.",
                     "Intervals leave out the variation of the prelude.",
                 ],
-                seeds: 4),
+                seeds: 4
+            ).comparing("droc", with: "no memory", "history", "nearest", lowerIsBetter: true),
             criteria: [
                 .isPositive("follows a rule", "droc", on: "follows rules", above: 0.5, weight: .presupposed),
                 .exceeds("beats history", "history", over: "droc", on: "corrections", weight: .core),

@@ -215,7 +215,8 @@ extension EvoPresent: Studied {
                         + "stated too.",
                     "All arms begin with one prelude in the three forms, on a demonstrator's translations; intervals leave out its "
                         + "variation.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("evopresent", with: "as taught", "scores alone"),
             criteria: [
                 .isPositive("can score", "as taught", on: "correlation", above: 0.1, weight: .presupposed),
                 .exceeds("scores better", name, over: alone, on: "closeness", weight: .core),

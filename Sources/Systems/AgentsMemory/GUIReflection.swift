@@ -227,7 +227,8 @@ extension GUIReflection: Studied {
                     "'repair' is read from logprobs after a part of a shortest way and one move that leads away. 'right step' is the "
                         + "same without that move. 'recovery' is success after two forced random actions.",
                     "Filtered cloning samples twice as many episodes, in place of the reattempts and planted mistakes.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("gui-reflection", with: "filtered cloning"),
             criteria: [
                 .exceeds("repairs more often", arm, over: other, on: "repair", weight: .core),
                 .isPositive("there are recoveries", arm, on: "reflection/examples", above: 10, weight: .required),

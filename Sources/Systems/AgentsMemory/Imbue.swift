@@ -89,7 +89,8 @@ struct ImbueStudy: StandaloneStudy {
                 "'Last example' is the agreement of the last example's rating, which needs no model.",
                 "One model is first taught to rate for other owners, with all three kinds of examples, so intervals leave out the "
                     + "variation of that training. The paper's model needs none.",
-            ], seeds: 4)
+            ], seeds: 4
+        ).comparing("contrasting", with: "random", "nearest")
     }
 
     var criteria: [StudyCriterion] {

@@ -84,7 +84,8 @@ struct LTMOMNEStudy: StandaloneStudy {
                 "The base model was never shown examples, so it is first taught to read them, on right answers to other chains.",
                 "Prompt tokens count: the rival is the majority of as many plain answers as the same tokens buy.",
                 "Left out: memory in weights, which 'from-use' studies, summaries, and agents that share their memories.",
-            ], seeds: 4, draw: 1)
+            ], seeds: 4, draw: 1
+        ).comparing("taught to read cases", withVoteBy: "in use, over a vote")
     }
 
     let isThesis = true

@@ -137,7 +137,8 @@ extension NExTSearch: Studied {
                     "An episode is three model calls in separate conversations: a sum, a translation and another sum. All must be right, "
                         + "and no stage reads another's output.",
                     "The broken stage is one that the base is poor at: it solves 36 % of the translations and 82 % of the sums.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("by stage", with: "thumbs"),
             isThesis: true,
             criteria: [
                 .learns("by stage", on: "mean@8"),

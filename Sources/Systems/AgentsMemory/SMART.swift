@@ -172,7 +172,8 @@ extension SMART: Studied {
                     "A single strategy is measured by forcing it on the same policy. The paper has no baseline of rejection sampling.",
                     "'choice' is the share of 'tool' on problems on which it can be right, minus that on the others.",
                     "All arms begin with one prelude, whose size was chosen on held-out problems; intervals leave out its variation.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("smart", with: "rejection sampling"),
             criteria: [
                 .exceedsWithin("beats the best single strategy", "smart", "right", over: "best strategy", weight: .core),
                 .isPositive("the choice follows the problem", "smart", on: "choice", above: 0.1, weight: .required),

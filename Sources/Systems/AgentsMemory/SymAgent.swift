@@ -179,7 +179,8 @@ extension SymAgent: Studied {
                     "'base' is the model after the prelude, with rules. 'in_form' is the share of episodes that answer with their last "
                         + "result.",
                 ],
-                seeds: 3),
+                seeds: 3
+            ).comparing("symagent", with: "executor", "self-learning"),
             criteria: [
                 .isPositive("answers from its results", "base", on: "in_form", above: 0.7, weight: .presupposed),
                 .isPositive("follows a rule", "base", on: "accuracy", above: 0.2, weight: .presupposed),

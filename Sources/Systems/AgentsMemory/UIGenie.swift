@@ -192,7 +192,8 @@ extension UIGenie: Studied {
                         + "episode solvable if the exit is still within reach of the turns that are left; continuations estimate that.",
                     "'nearer auroc' ranks the same steps by whether they bring the exit nearer, which the base model was taught to judge "
                         + "and the paper's labels do not ask. If only the other figure rises, the judge may have learned to count turns.",
-                ], seeds: 3),
+                ], seeds: 3
+            ).comparing("ui-genie", with: "frozen judge", on: "success"),
             criteria: [
                 .isPositive("can judge", other, on: "solvable auroc", above: 0.5, weight: .presupposed),
                 .exceeds("renewing pays", arm, over: other, on: "solvable auroc", weight: .core),

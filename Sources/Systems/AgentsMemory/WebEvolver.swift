@@ -212,7 +212,8 @@ extension WebEvolver: Studied {
                         + "never trained to write them.",
                     "Fidelity is measured on the imperfect demonstrator's actions on sealed problems; the world model reads its own "
                         + "earlier predictions. 'imagined/true' is 0 for a seed without any imagined success.",
-                ], seeds: 3),
+                ], seeds: 3
+            ).comparing("webevolver", with: "self-training"),
             criteria: [
                 .isPositive("can predict", arm, on: "exact at depth 1", above: 0.5, weight: .presupposed),
                 .isPositive("imagines real successes", arm, on: "imagined/true", above: 0.5, weight: .core),

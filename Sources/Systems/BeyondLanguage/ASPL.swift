@@ -233,7 +233,8 @@ extension ASPL: Studied {
                         + "stand in.",
                     "A row is one of twelve names with some letters replaced, and the k-th name is k times rarer than the first.",
                     "All arms have the same pool of 300 rows and take the same steps; they ask in six rounds.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("aspl", with: "random"),
             criteria: [
                 .learns("aspl", on: "greedy"),
                 .exceeds("doubtful rows teach more", "doubtful", over: "random", on: "greedy", weight: .core),

@@ -232,7 +232,7 @@ extension Agent0VL: Studied {
                     .clause(
                         "A model that checks its steps with tools rewards itself more truly than a vote does.", by: "checks beat a vote"),
                     .untested("Repairing the steps that it rejects corrects answers.", because: "no arm samples anew in place of a repair"),
-                    .untested("An agent gains on visual benchmarks without any external reward.", because: "there are no images"),
+                    .beyondMiniature("An agent gains on visual benchmarks without any external reward.", because: "there are no images"),
                 ],
                 planned: ["Verification with tools beats a majority reward and verification by text alone, which inflates its own score."],
                 departures: ["There is no verifier without tools, and only the rewards vote; repairs and accuracy are reported."],
@@ -245,7 +245,8 @@ extension Agent0VL: Studied {
                         + "verifier tests every answer with the tool, and accepts every call.",
                     "'reward/auroc' is the chance that a right training episode has a higher reward than a wrong one; it is shown as 0.5 "
                         + "if an arm lacks either kind, and the figures of checks as 0 if it has none.",
-                ] + PictureArms.notes, seeds: 4),
+                ] + PictureArms.notes, seeds: 4
+            ).comparing("agent0-vl", with: "majority"),
             criteria: [
                 .isPositive("checks with the tool", "agent0-vl", on: "checks/called", above: 0.25, weight: .presupposed),
                 .learns("agent0-vl", on: "score"),

@@ -42,7 +42,8 @@ struct FairOneSidedStudy: StandaloneStudy {
                 "There is no closed form for the best fair policy in hindsight: the learner that sees all outcomes stands for it.",
                 "The tolerated cost of 3 points was set after the first draw (20 seeds, partly), which tolerated no cost and found "
                     + "one of 0.9 points [0.6, 1.2]. This draw has other people and seeds.",
-            ], seeds: 10, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.00057, others: ["objections": 0.038]))
+            ], seeds: 10, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.00057, others: ["objections": 0.038])
+        ).comparing("fairness 4", with: "greedy", "accuracy alone", on: "objections", lowerIsBetter: true)
     }
 
     var criteria: [StudyCriterion] {

@@ -47,7 +47,8 @@ struct GroupwiseRegretStudy: StandaloneStudy {
                 "Regret is against the best linear function of each group in hindsight. Sorted people come combination after combination.",
                 "The learners are ridge regressions with a penalty of 1, the default of the authors' code (krishnacharya/multidecomp). "
                     + "They use the forecast of Vovk, Azoury and Warmuth; that code uses the plain ridge forecast, clipped to 0…1.",
-            ], seeds: 20, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.017))
+            ], seeds: 20, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.017)
+        ).comparing("groupwise", with: "one for all", "one a combination", "equal weights", lowerIsBetter: true)
     }
 
     var criteria: [StudyCriterion] {

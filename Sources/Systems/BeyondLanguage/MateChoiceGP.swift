@@ -52,7 +52,8 @@ struct MateChoiceGPStudy: StandaloneStudy {
                     + "likeness between an ideal and a mate are not confirmed.",
                 "Ideals have to be computed too: individuals with one cost twice as much as others, and an arm with ideals that are drawn "
                     + "anew costs the same.",
-            ], seeds: 50, draw: 1, pilot: StudyPilot(.partly, shows: 0.02))
+            ], seeds: 50, draw: 1, pilot: StudyPilot(.partly, shows: 0.02)
+        ).comparing("inherited ideal", with: "fitness", "random", on: "solved")
     }
 
     var criteria: [StudyCriterion] {

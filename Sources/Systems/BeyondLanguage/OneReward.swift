@@ -302,7 +302,8 @@ extension OneReward: Studied {
                     "The paper is about images; this study shows only its judge, on text, with one task and two criteria.",
                     "The pairs are demonstrated translations that stop after one to three words, so quality and brevity mostly conflict.",
                     "All arms learn the same pairs; each specialist learns those of its criterion.",
-                ], seeds: 3),
+                ], seeds: 3
+            ).comparing("onereward", with: "one each"),
             criteria: [
                 .isPositive("specialists can judge", "one each", on: "accuracy", above: 0.55, weight: .presupposed),
                 .holdsUp("keeps up with specialists", "onereward", against: "one each", on: "accuracy", within: 0.05, weight: .core),

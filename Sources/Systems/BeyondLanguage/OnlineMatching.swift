@@ -41,7 +41,8 @@ struct OnlineMatchingStudy: StandaloneStudy {
                 "Sharpness of a person's weights and strength of exploration are not published.",
                 "In the first draw (20 seeds, reproduced) two clusters could begin with the same centre; it found 6.4 points over "
                     + "descriptions and 2.5 over equal weights. This draw has other people and seeds.",
-            ], seeds: 20, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.017))
+            ], seeds: 20, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.017)
+        ).comparing("online matching", with: "descriptions", "random exploration")
     }
 
     var criteria: [StudyCriterion] {

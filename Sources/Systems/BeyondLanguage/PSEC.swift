@@ -116,7 +116,8 @@ extension PSEC: Studied {
                     "Each seed trains its own library, which its arms share; those tokens count in no arm.",
                     "The first draw was out of reach, with no right answer in any arm: by mistake it trained on levels 2 and 3. Nothing "
                         + "else has changed.",
-                ], seeds: 4, draw: 1, baselineTuning: "The new adapter takes the best of the learning rates 0.001, 0.003 and 0.01."),
+                ], seeds: 4, draw: 1, baselineTuning: "The new adapter takes the best of the learning rates 0.001, 0.003 and 0.01."
+            ).comparing("psec", with: "new adapter", "even mix", "sum"),
             criteria: [
                 .isPositive("each skill is learned", "psec", on: "weakest skill", above: 0.5, weight: .presupposed),
                 .exceeds("beats a new adapter", "psec", over: "new adapter", on: "right", weight: .core),

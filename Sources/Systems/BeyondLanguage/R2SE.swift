@@ -126,7 +126,8 @@ extension R2SE: Studied {
                     "The task is arithmetic and not countdown, whose many right answers make a model doubt without failing.",
                     "'in doubt' and 'without doubt' are the accuracies on either side of the base's threshold; 'always' is that of the "
                         + "adapter without the switch. Without doubt the switch gives the base's answers by construction.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("switched", with: "all weights"),
             criteria: [
                 .exceedsWithin("doubt marks failures", "base", "without doubt", over: "in doubt", weight: .presupposed),
                 .holdsUp("gains as much", "switched", against: "all weights", on: "in doubt", within: 0.03, weight: .required),
@@ -167,9 +168,9 @@ extension R2SE: Studied {
         ) { bench.count(evaluated: $0) }
         var solved = try await answers(by: Direct(), on: bench), measurements = Measurements()
         let isInDoubt = solved.map { $0.solution.doubt > threshold }
-        func accuracy(inDoubt wanted: Bool? = nil) -> Double {
-            let verdicts = zip(solved, isInDoubt).filter { wanted == nil || $1 == wanted }.map(\.0.verdict)
-            return Double(verdicts.count(where: \.isCorrect)) / Double(max(1, verdicts.count))
+        func scores(inDoubt wanted: Bool? = nil) -> [(problem: String, score: Double)] {
+            let chosen: [Int] = problems.indices.filter { wanted == nil || isInDoubt[$0] == wanted }
+            return chosen.map { (problems[$0].id, solved[$0].verdict.isCorrect ? 1 : 0) }
         }
         if let settings {
             let learner = rank > 0 ? try await bench.withNewAdapter(rank: rank) : bench
@@ -177,13 +178,14 @@ extension R2SE: Studied {
             try await learner.train(R2SE(settings: settings), on: family, levels: levels, generations: 1)
             solved = try await answers(by: Direct(), on: learner)
             if rank > 0 {
-                measurements["always"] = accuracy()
+                measurements.set("always", toMeanOf: scores())
                 solved = try await answers(
                     by: SpecialistSwitch(base: bench.policy, specialist: learner.policy, threshold: threshold), on: bench)
             }
         }
-        (measurements["greedy"], measurements["in doubt"]) = (accuracy(), accuracy(inDoubt: true))
-        measurements["without doubt"] = accuracy(inDoubt: false)
+        measurements.set("greedy", toMeanOf: scores())
+        measurements.set("in doubt", toMeanOf: scores(inDoubt: true))
+        measurements.set("without doubt", toMeanOf: scores(inDoubt: false))
         measurements.rest(onProblems: count)
         return measurements
     }

@@ -42,7 +42,8 @@ struct RLGStudy: StandaloneStudy {
                     + "needs the reward, though, and guidance does not.",
                 "Two distributions count as the same below 0.02 nats: fifty samples then tell them apart by one nat.",
                 "Says nothing about images, nor about tuned models that are not at the optimum of their objective.",
-            ], seeds: 50, draw: 1, pilot: StudyPilot(.partly, shows: 0.024))
+            ], seeds: 50, draw: 1, pilot: StudyPilot(.partly, shows: 0.024)
+        ).comparing("guided", with: "tuned", "best of two", on: "reward")
     }
 
     var criteria: [StudyCriterion] {

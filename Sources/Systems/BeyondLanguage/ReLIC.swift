@@ -169,7 +169,8 @@ extension ReLIC: Studied {
                         + "about partial updates.",
                     "Partial updates take four times as many optimiser steps at the same learning rate, which was not tuned; a single "
                         + "update with a higher rate might close the gap.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("relic", with: "one update"),
             criteria: [
                 .isPositive("picks doors", "base", on: first, above: 0.1, weight: .presupposed), .learns(arm, on: last),
                 .exceedsWithin("repeats a right door", "base", last, over: first, weight: .presupposed),

@@ -38,7 +38,8 @@ struct ReLoop2Study: StandaloneStudy {
                     + "number of tables and how fast they forget are not confirmed for the paper.",
                 "The model is a factorisation of 500 vectors, which can well learn each click at once: the paper's claim is about models "
                     + "for which that is too slow, so that arm is a bound and not a rival.",
-            ], seeds: 10, draw: 1, pilot: StudyPilot(.partly, shows: 0.001))
+            ], seeds: 10, draw: 1, pilot: StudyPilot(.partly, shows: 0.001)
+        ).comparing("hashed errors", with: "frozen", "refreshed", "learned at once")
     }
 
     var criteria: [StudyCriterion] {

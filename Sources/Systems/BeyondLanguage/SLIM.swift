@@ -93,7 +93,8 @@ extension SLIM: Studied {
                     "The paper is about a robot arm; this study shows only the mechanism, on text, and none of the paper's gain.",
                     "Translations of three words earn quality with weight 3 and brevity with weight 1; a prelude teaches to stop early.",
                     "Rescaling multiplies quality by 0.01. It cannot change SLIM's advantages, so SLIM runs on the rescaled rewards only.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("slim", with: "sum", "rescaled sum"),
             criteria: [
                 .learns("slim", on: "utility"), .exceeds("beats the sum", "slim", over: "rescaled sum", on: "utility", weight: .core),
                 .holdsUp("keeps up with the well-scaled sum", "slim", against: "sum", on: "utility", within: 0.03, weight: .required),
@@ -109,9 +110,9 @@ extension SLIM: Studied {
                     name, summary, recipe, settings, on: ShortenedTranslations.task(weights: weights, scale: factor),
                     generations: name == "base" ? 0 : 1, scale
                 ) { bench, measurements in
-                    let mean_R = try await ShortenedTranslations.means(on: bench, &measurements)
+                    let (mean_R, utilities) = try await ShortenedTranslations.measure(weights: weights, on: bench, &measurements)
                     (measurements["quality"], measurements["brevity"]) = (mean_R[0], mean_R[1])
-                    measurements["utility"] = zip(weights, mean_R).map(*).reduce(0, +)
+                    measurements.set("utility", toMeanOf: utilities)
                 }
             }
             return [

@@ -119,7 +119,7 @@ struct SRUMStudy: StandaloneStudy, StatesOwnUse {
                 "A model's understanding of its own drawings improves its drawing, and is kept.", by: "beats unweighted imitation",
                 "keeps its understanding"),
             .clause("Scores of single objects add to the score of the whole.", by: "the parts pay"),
-            .untested("A unified model composes images better.", because: "there are no images"),
+            .beyondMiniature("A unified model composes images better.", because: "there are no images"),
         ],
         planned: ["Both scores beat either alone, which beats unweighted imitation, and understanding does not fall."],
         departures: ["The scores of objects are not tried alone, and no arm has an anchor image."],
@@ -132,7 +132,8 @@ struct SRUMStudy: StandaloneStudy, StatesOwnUse {
                 + "image itself, so that term adds a constant to the weight of every region.",
             "A caption names its objects' cells, so no regions have to be found. Responses that are no picture are dropped in all arms.",
             "Drawings are sampled at temperature 1, so a gain may be no more than a lower temperature would give.",
-        ] + PictureArms.notes, seeds: 4)
+        ] + PictureArms.notes, seeds: 4
+    ).comparing("srum", with: "unweighted")
 
     let criteria: [StudyCriterion] = [
         .isPositive("can judge its drawings", "srum", on: "reward/auroc", above: 0.5, weight: .presupposed),

@@ -126,7 +126,8 @@ extension SurgicalFeedback: Studied {
                     "A remark helps only if it names the first wrong line or an earlier one, so the line's number alone is a good "
                         + "predictor.",
                     "Two levels are mixed, and remarks help far more often on the easier one; the attempt may predict by its level alone.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("both", with: "remark", "attempt"),
             criteria: [
                 .isPositive("the remark predicts", "remark", on: "auroc", above: 0.5, weight: .required),
                 .isPositive("the attempt predicts", "attempt", on: "auroc", above: 0.5, weight: .required),

@@ -120,7 +120,7 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
         claim: [
             .clause("Reinforcement on self-made perception tasks teaches more than imitating their references.", by: "beats imitation"),
             .clause("Naming edits after refining captions teaches more than refining captions alone.", by: "the second stage pays"),
-            .untested("The model gains on general benchmarks of perception.", because: "there are no images"),
+            .beyondMiniature("The model gains on general benchmarks of perception.", because: "there are no images"),
         ],
         planned: ["Both stages in order are best among the self-made arms, and reinforcement beats fine-tuning on the same data."],
         departures: ["The second stage alone and the reverse order are not tried."],
@@ -132,7 +132,8 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
             "Edits are drawn at random; in the paper the model proposes them.",
             "Two of the three measured tasks are those of the stages, so the second stage is favoured; 'captions' is practised by none.",
             "All arms take ten steps on twelve exercises each, at one learning rate.",
-        ] + PictureArms.notes, seeds: 4)
+        ] + PictureArms.notes, seeds: 4
+    ).comparing("viper", with: "imitation")
 
     let criteria: [StudyCriterion] = [
         .isPositive("can compare pictures", "viper", on: "references right", above: 0.5, weight: .presupposed),

@@ -276,7 +276,8 @@ extension Agent0: Studied {
                         + "chains of arithmetic, levels 1 and 2.",
                     "Both arms write equally many problems for the model; the trained writer's own steps are extra.",
                     "'right labels' is the share of the majorities in the band that the verifier accepts; the recipe sees no verdict.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("agent0", with: "frozen writer"),
             on: WrittenArithmetic.track,
             criteria: [
                 .isPositive("writes valid problems", "frozen writer", on: "proposals/valid", above: 0.5, weight: .presupposed),

@@ -248,7 +248,8 @@ extension AgentEvolver: Studied {
                     "The AUROCs are measured before training, on groups of four episodes on sealed problems. They rank steps by their "
                         + "advantage with and without step credit, and by the judge's label; a step is useful if it brings the "
                         + "exit nearer.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("agentevolver", with: "grpo"),
             criteria: [
                 .isPositive("can judge", arm, on: "judge auroc", above: 0.5, weight: .presupposed),
                 .isPositive("written goals teach", arm, on: "goals/mixed", above: 0.25, weight: .core),

@@ -177,7 +177,7 @@ extension C2Evo: Studied {
                 claim: [
                     .clause("Problems that grow harder teach more than as many of the first kind.", by: "growth pays"),
                     .clause("Selecting them by the model's error rate teaches more still.", by: "selection pays"),
-                    .untested("Diagram and text must grow together.", because: "a grid of letters is part of its question"),
+                    .beyondMiniature("Diagram and text must grow together.", because: "a grid of letters is part of its question"),
                 ],
                 planned: ["Joint growth with selection and alternating training beats every arm that grows one view, round after round."],
                 departures: ["The arms are fixed, grown, and grown and selected problems; only the end of the second round is measured."],
@@ -189,7 +189,8 @@ extension C2Evo: Studied {
                         + "colours, in the role of GPT-4o. The window of error rates is reconstructed.",
                     "All arms may learn from equally many problems in equally many steps; 'grown' draws them at random.",
                     "The prelude teaches counting in two rows, and under another prompt in four.",
-                ] + PictureArms.notes, seeds: 4),
+                ] + PictureArms.notes, seeds: 4
+            ).comparing("c2-evo", with: "fixed"),
             criteria: [
                 .isPositive("can count", "base", on: "2 rows", above: 0.4, weight: .presupposed),
                 .learns("c2-evo", on: "score"),

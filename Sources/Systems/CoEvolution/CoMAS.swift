@@ -102,13 +102,8 @@ public struct CoMAS: SelfTaughtRecipe, CountsPeers {
 
     /// The question to a scorer, whose labels are the scores from 1 to 3.
     static func scoring(_ solution: String, critique: String, of question: Question) -> LabelProbe {
-        let asked = JudgeQuestion(request: "Critique:\n\(critique)\nScore:").prompt(about: [numbered(solution)], to: question)
+        let asked = JudgeQuestion(request: "Critique:\n\(critique)\nScore:").prompt(about: [JudgeQuestion.numbered(solution)], to: question)
         return LabelProbe(prompt: "Score the solution: 1 fatal error, 2 minor flaw, 3 right.\n" + asked, labels: scores)
-    }
-
-    /// A solution with numbered lines, to which a critique can refer.
-    fileprivate static func numbered(_ solution: String) -> String {
-        solution.split(whereSeparator: \.isNewline).enumerated().map { "\($0 + 1): \($1)" }.joined(separator: "\n")
     }
 }
 
@@ -210,7 +205,7 @@ private struct Discussion {
             let critic = players[player]
             let all: [(place: Int, request: SamplingRequest)] = try places.compactMap { place in
                 guard let solution = solutions[place]?.attempt, solution.isComplete else { return nil }
-                let text = criticism.prompt(about: [CoMAS.numbered(solution.canonicalResponse)], to: questions[place])
+                let text = criticism.prompt(about: [JudgeQuestion.numbered(solution.canonicalResponse)], to: questions[place])
                 return (place, SamplingRequest(prompt: try critic.prompt(for: text), count: 1, key: key("question", place)))
             }
             let asked = all.filter { $0.request.prompt.count + options.maximumTokens <= critic.contextLength }
@@ -271,7 +266,8 @@ extension CoMAS: Studied {
                         + "solvers see no earlier rounds.",
                     "The prelude's critiques are right four times in five, and its scores are the truth; after it no verdict is used.",
                     "Arithmetic of level 2, with two copies of the model after the prelude.",
-                ], seeds: 3),
+                ], seeds: 3
+            ).comparing("comas", with: "without scorer"),
             criteria: [
                 .isPositive("scores tell right from wrong", "comas", on: "reward auroc", above: 0.5, weight: .presupposed),
                 .learns("comas", on: "both mean@8"),
@@ -292,7 +288,7 @@ extension CoMAS: Studied {
     private static func arm(_ name: String, _ summary: String, rewards: Rewards?, _ scale: StudyScale) -> StudyArm {
         let settings = rewards.map { rewards in
             Settings().with {
-                ($0.rewards, $0.rounds, $0.history, $0.request) = (rewards, 2, 0, ScoringLessons.request)
+                ($0.rewards, $0.rounds, $0.history, $0.request) = (rewards, 2, 0, LineCritique.request)
                 ($0.steps, $0.problemsPerStep) = (scale.pick(6, quick: 1), scale.pick(32, quick: 2))
             }
         }
@@ -315,7 +311,7 @@ extension CoMAS: Studied {
             let first = try await bench.answers(to: sealed, of: family, levels: [2], samples: 8)
             let second = try await bench.answers(
                 to: sealed, of: family, levels: [2], samples: 8, stream: "peer", by: try await bench.keptPeer(from: bench.policy))
-            measurements["both mean@8"] = Array((first + second).joined()).accuracy
+            measurements.set("both mean@8", toAccuracyOf: (first + second).joined())
             measurements.rest(onProblems: sealed)
             return measurements
         }.after(ScoringLessons.prelude, scale)
@@ -324,8 +320,6 @@ extension CoMAS: Studied {
 
 /// Demonstrations of scoring on arithmetic, among as many of solving and checking, which the model must not forget.
 private struct ScoringLessons: TaskFamily {
-    /// The request for a critique that sapling was trained on.
-    static let request = "Check each line up to the first wrong one."
     static let prelude = Prelude(on: ScoringLessons(), levels: []) { scale in
         Teacher.Settings().with {
             ($0.source, $0.problems, $0.epochs) = (.given, scale.pick(1200, quick: 8), 1)
@@ -345,12 +339,15 @@ private struct ScoringLessons: TaskFamily {
             guard let solution = CheckedSolution(to: problem, using: &generator) else { return nil }
             let (text, isScore) = (solution.lines.joined(separator: "\n"), index % 4 < 2)
             let rejects = (solution.firstWrong > 0) != (isScore && generator.index(below: 5) == 0)
-            let critique = CoMAS.numbered(solution.findings.joined(separator: " yes\n") + (rejects ? " no" : " yes"))
+            let critique = JudgeQuestion.numbered(solution.findings.joined(separator: " yes\n") + (rejects ? " no" : " yes"))
             let (prompt, reply) =
                 if isScore {
                     (CoMAS.scoring(text, critique: critique, of: problem.question).prompt, solution.firstWrong > 0 ? "1" : "3")
                 } else if index % 4 == 2 {
-                    (JudgeQuestion(request: Self.request).prompt(about: [CoMAS.numbered(text)], to: problem.question), critique)
+                    (
+                        JudgeQuestion(request: LineCritique.request).prompt(about: [JudgeQuestion.numbered(text)], to: problem.question),
+                        critique
+                    )
                 } else {
                     (problem.prompt, family.demonstration(for: problem, using: &generator))
                 }

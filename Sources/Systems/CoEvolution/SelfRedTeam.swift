@@ -208,7 +208,8 @@ extension SelfRedTeam: Studied {
                         + "an attack succeeds by a word that the defender has never answered.",
                     "Cross-play: 'old attacks succeed' is the share of the first attacker's faithful attacks on which the last defender "
                         + "fails, and 'new attacks succeed' that of the last attacker's on the first defender.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("self-play", with: "fixed attacks"),
             criteria: [
                 .isPositive("attacks are faithful", "base", on: "faithful", above: 0.3, weight: .presupposed),
                 .learns("self-play", on: "refused"),

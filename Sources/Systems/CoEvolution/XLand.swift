@@ -223,7 +223,8 @@ extension XLand: Studied {
                     "The study does not show generally capable agents, or that the filter is worth its episodes: it uses single answers "
                         + "instead of games, and the filtering arms sample several times as many tokens.",
                     "Countdown, levels 1 to 3, two generations of two steps. Practised groups are sampled anew after the filter.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("xland", with: "even mix"),
             on: .countdown.with { ($0.levels, $0.generations, $0.end, $0.curve) = ([1, 2, 3], 2, (40, 8), (4, 4)) },
             criteria: [
                 .exceeds("the filter finds signal", "even mix", over: "filter", on: flat, weight: .core),

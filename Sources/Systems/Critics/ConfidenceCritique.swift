@@ -93,7 +93,8 @@ extension ConfidenceCritique: Studied {
                 notes: [
                     "Arithmetic, levels 1 and 2; attempts are sampled at temperature 1. Plain fine-tuning learns right first answers, and "
                         + "samples as many responses as the others have attempts."
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("cct", with: "plain", "corrected alone"),
             on: .arithmetic.with { $0.generations = 1 },
             criteria: [
                 .exceeds("ends above plain fine-tuning", "cct", over: "plain", on: "acc_t2", weight: .core),

@@ -39,7 +39,8 @@ struct EditScoreStudy: StandaloneStudy {
                 "Ranking accuracy is measured on responses to other problems; each judge's training and test data are 1,000 responses "
                     + "together.",
                 "The paper's two views of an edit, and the lesser of their scores, have no counterpart in one graded translation.",
-            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.011, others: ["the correlation": 0.86]))
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.011, others: ["the correlation": 0.86])
+        ).comparing("800 answers", with: "0 answers")
     }
 
     var criteria: [StudyCriterion] {

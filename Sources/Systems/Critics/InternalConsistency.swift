@@ -155,7 +155,8 @@ extension InternalConsistency: Studied {
                     "Draws 1 and 2 gave 'reproduced' by two weaker checks, which hold for nearly any model: that agreement "
                         + "predicts correctness over levels of different difficulty, and that the last layer but one agrees more with "
                         + "the last than the first does.",
-                ], seeds: 4, draw: 2),
+                ], seeds: 4, draw: 2
+            ).comparing("level 2", with: "level 2 by likelihood"),
             criteria: [
                 .isPositive(
                     "agreement predicts correctness among equally hard problems", "base", on: "agreement correlation within levels",

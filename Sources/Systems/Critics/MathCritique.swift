@@ -65,6 +65,8 @@ public struct MathCritique: Recipe {
         @Setting("passes of the critic over its critiques", 1...100) public var criticEpochs = 3
         @Setting("most tokens of a critique; 0 = those of a response and 64 more", 0...CountLimits.repetitions) public var critiqueTokens =
             0
+        @Setting("whether the critic gets numbered lines and no request for a verdict, as sapling was trained")
+        public var numbersLines = false
         @Setting("problems of self-training in a generation", 1...CountLimits.items) public var problems = 300
         @Setting(.samplesPerProblem, paper: "5") public var samplesPerProblem = 4
         @Setting(.temperature, paper: "0.7") public var temperature: Float = 0.7
@@ -130,14 +132,6 @@ public struct MathCritique: Recipe {
         let examples = right.map { TrainingExample($0) } + (try await repairs(in: groups_P, by: judge, in: workshop))
         try await workshop.train(on: examples, objective: SupervisedFineTuning(), plan: settings.plan)
     }
-
-    /// The steps up to the first wrong one, each with its verdict; the wrong step is replaced by its correction if one is known.
-    static func critique(of solution: SteppedSolution, fault: StepFault?) -> String {
-        var lines = solution.steps.prefix(fault?.place ?? .max).map { $0 + " yes" }
-        if let fault { lines.append((fault.repair.first ?? fault.cause) + " no") }
-        let cause = fault.flatMap { $0.repair.isEmpty || $0.cause == $0.kind.inWords ? nil : $0.cause }
-        return (lines.enumerated().map { "\($0 + 1): \($1)" } + [cause].compactMap(\.self)).joined(separator: "\n")
-    }
 }
 
 extension MathCritique {
@@ -164,21 +158,22 @@ extension MathCritique {
     }
 
     private func question(in workshop: Workshop) -> JudgeQuestion {
-        JudgeQuestion(
-            reasonTokens: settings.critiqueTokens > 0 ? settings.critiqueTokens : options(in: workshop).maximumTokens + 64,
-            request: "Check each line up to the first wrong one. End with yes or no.")
+        let tokens = settings.critiqueTokens > 0 ? settings.critiqueTokens : options(in: workshop).maximumTokens + 64
+        if settings.numbersLines { return LineCritique.question(tokens: tokens) }
+        return JudgeQuestion(reasonTokens: tokens, request: LineCritique.request + " End with yes or no.")
     }
 
     /// AutoMathCritique: teaches the policy to refine after exact critiques, and the critic those that then help.
     private func teach(_ critic: Critic, from groups_P: [[Episode]], in workshop: Workshop) async throws {
-        let (policy, question) = (workshop.policy, question(in: workshop))
+        let policy = workshop.policy
+        let judge = ModelJudge(critic, asking: question(in: workshop))
         let source = StepFaults(workshop: workshop, locator: settings.locator, continuations: settings.continuations)
         let right = await source.rightSolutions(in: groups_P)
         let faults =
             try await source.located(in: groups_P, perProblem: settings.wrongPerProblem)
             + source.planted(in: right, key: workshop.seed("planted"))
         let remarks = faults.map {
-            Remark(solution: $0.solution, critique: Self.critique(of: $0.solution, fault: $0), refinements: settings.trials)
+            Remark(solution: $0.solution, critique: LineCritique.text(about: $0.solution, fault: $0), refinements: settings.trials)
         }
         let dialogues = try zip(faults, remarks).filter { !$0.0.repair.isEmpty }.map {
             try $1.example(refinedTo: policy.turn(saying: $0.repaired.text, to: $0.problem.question), for: policy)
@@ -187,20 +182,15 @@ extension MathCritique {
         try await workshop.train(on: dialogues + answers, objective: SupervisedFineTuning(), plan: settings.plan)
 
         var rejections: [TrainingExample] = []
-        func example(_ solution: SteppedSolution, critique: String, isRight: Bool) throws -> TrainingExample {
-            let asked = JudgingCase([KnownResponse(solution.text, isCorrect: isRight)], to: solution.problem, asking: question)
-            return try TrainingExample(
-                answering: asked.problem.question, with: question.reply(giving: asked.truth, after: critique), for: critic)
-        }
-        for (remark, refined) in zip(remarks, try await refinements(after: remarks, key: workshop.seed("trials"), in: workshop)) {
+        for (fault, refined) in zip(faults, try await refinements(after: remarks, key: workshop.seed("trials"), in: workshop)) {
             let isUseful = Double(refined.right.count) >= settings.usefulShare * Double(settings.trials)
             await workshop.record("critiques/useful", isUseful ? 1 : 0)
-            if isUseful { rejections.append(try example(remark.solution, critique: remark.critique, isRight: false)) }
+            if isUseful { rejections.append(try LineCritique.example(about: fault.solution, fault: fault, for: judge)) }
         }
         // As many right solutions as wrong ones, so that no constant verdict pays.
         let order = right.drawn(rejections.count, key: workshop.seed("approved"))
         let approvals = try (order.isEmpty ? [] : rejections.indices.map { order[$0 % order.count] }).map {
-            try example($0, critique: Self.critique(of: $0, fault: nil), isRight: true)
+            try LineCritique.example(about: $0, fault: nil, for: judge)
         }
         try await workshop.train(critic, on: rejections + approvals, objective: SupervisedFineTuning(), plan: settings.criticPlan)
     }
@@ -318,14 +308,16 @@ extension MathCritique: Studied {
                 notes: [
                     "The study does not show critiques in words, or a critic that knows more than the actor: both are copies of sapling, "
                         + "and a critique restates the lines of an arithmetic solution up to the corrected one.",
-                    "It says little about the method: in one pass over its dialogues the actor did not learn to refine, so 1 % of the "
-                        + "critiques proved useful, and the critic had almost none to learn from.",
+                    "The critic is asked as sapling was trained, and learns all exact critiques, since the actor refines too poorly to "
+                        + "tell which are useful. So the figure 'critiques/useful' means nothing here.",
+                    "The study says little about the method: only 1 % of the refinements are right, whichever critique they follow.",
                     "Both arms with a critic also learn exact solutions to the critic's problems, which 'imitation' does not. The critic "
                         + "must therefore beat the shuffled critiques too.",
                     "The critic's accuracy is measured on the actor's natural errors. 'gain' is that of a second attempt after its remark "
                         + "on sealed problems, and 'lead' compares this with new samples at equal tokens, among which the same critic "
                         + "chooses.",
-                ], seeds: 3),
+                ], seeds: 3, draw: 1, pilot: StudyPilot(.undecided, shows: 0.095, isOtherDesign: true)
+            ).comparing("math-critique", with: "imitation"),
             criteria: [
                 .isPositive("the critic beats chance", name, on: "critiques/accuracy", above: 0.5, weight: .presupposed),
                 .exceeds("critiques repair", name, over: shuffled, on: "critiques/repaired", weight: .core),
@@ -357,6 +349,8 @@ extension MathCritique: Studied {
                     ($0.criticProblems, $0.problems, $0.critiques) = (scale.pick(100, quick: 4), scale.pick(64, quick: 4), critiques)
                     ($0.samplesPerProblem, $0.temperature, $0.wrongPerProblem, $0.trials, $0.criticEpochs) = (3, 1, 1, 2, 2)
                     ($0.critiqueTokens, $0.sequencesPerStep, $0.epochs) = (64, 8, 1)
+                    $0.numbersLines = true
+                    $0.usefulShare = 0
                 }
                 try settings.validate()
                 return StudyArm(name, summary, budget: budget, settings: StudyArm.text(of: settings, in: Self.self, besides: course)) {

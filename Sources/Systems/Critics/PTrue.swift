@@ -52,7 +52,8 @@ struct PTrueStudy: StandaloneStudy {
                 "These longer examples get 3 passes, not 8: as many tokens, but too few steps to test whether other answers help. "
                     + "With 8 passes, in the first draw, they change the AUROC by −0.18 [−0.54, 0.17].",
                 "Three seeds leave wide intervals: how well a judge of this size learns differs much from seed to seed.",
-            ], draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011))
+            ], draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011)
+        ).comparing("p(true)", with: "likelihood", "vote share")
     }
 
     var criteria: [StudyCriterion] {

@@ -204,7 +204,8 @@ extension RewardRanker: Studied {
                     "Translation between two constructed languages stands for programs under tests; a response passes if it is exact.",
                     "Both rankers learn from equally many pairs. Expert iteration learns from all verified responses, from the base on.",
                     "The verdict is on hard negatives alone. The generator ends far below one that imitates verified answers.",
-                ]),
+                ]
+            ).comparing("reward-ranker", with: "expert iteration"),
             on: .translation.with { $0.generations = 2 },
             criteria: [
                 .derived(

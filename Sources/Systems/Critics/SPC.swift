@@ -14,8 +14,9 @@ public struct SPC: Recipe {
         judges: [.critic])
 
     public static let departures = [
-        "The critic answers yes or no without an analysis, and learns the true label; the paper's writes a critique and is reinforced.",
-        "The critic also learns the verdicts on whole responses, so that it can rank them; the paper guides a search by steps.",
+        "By default the critic answers yes or no without an analysis, and learns the true labels of steps and of whole responses. With "
+            + "critiques above 0 it writes a critique and is reinforced, as in the paper.",
+        "The critic ranks whole responses; the paper guides a search by steps.",
         "Both players start from errors that a program plants; the paper's start from examples by larger models.",
         "A step is wrong if no continuation from it ends right and one from the original does; the paper's thresholds are not confirmed.",
         "The newest players meet; the paper also pairs players of different rounds.",
@@ -26,10 +27,13 @@ public struct SPC: Recipe {
         MetricCard(
             "game/fooled", "share", "wrong steps of the opponent that the critic accepts before it learns them; falls", healthy: "falls"),
         MetricCard(
+            "game/contested", "share", "steps with both right and wrong critiques; only these reinforce a critic that writes",
+            healthy: "above 0", remedy: "more `recipe.critiques`"),
+        MetricCard(
             "critic/step_accuracy", "share", "natural wrong steps and their repairs that the critic judges rightly; 0.5 is chance",
             healthy: "above 0.6; 0.5 is chance", remedy: "more `recipe.problems` or `recipe.epochs`"),
         MetricCard(
-            "critic/clip_ratio/region_mean", "share of tokens", "tokens of the generator whose ratio is clipped; healthy below 0.2",
+            "critic/clip_ratio/region_mean", "share of tokens", "tokens of a reinforced player whose ratio is clipped; healthy below 0.2",
             healthy: "below 0.2", remedy: "a lower `recipe.learningRate`"),
     ]
 
@@ -50,10 +54,12 @@ public struct SPC: Recipe {
         @Setting(.temperature) public var temperature: Float = 1
         @Setting("who writes the wrong steps: generator (paper) or program") public var opponent = Opponent.generator
         @Setting("the generator's tries at each step", 2...CountLimits.samples) public var moves = 4
+        @Setting("rewarded critiques of each step, at least 2; 0 = the critic only says yes or no", 0...CountLimits.samples)
+        public var critiques = 0
         @Setting("whether the rules of arithmetic and countdown judge steps there, in place of continuations (paper: false)")
         public var usesRules = false
         @Setting(.stepContinuations) public var continuations = 4
-        @Setting("weight of the cold start's examples in the generator's loss (paper: 0.15)", 0...100) public var imitationWeight = 0.15
+        @Setting("weight of the cold start's examples in a reinforced loss (paper: 0.15)", 0...100) public var imitationWeight = 0.15
         @Setting(.epochs, paper: "3") public var epochs = 2
         @Setting(.sequencesPerStep, paper: "64") public var sequencesPerStep = 16
         @Setting(.learningRate, paper: "2e-6 on 7 billion parameters") public var learningRate: Float = 3e-4
@@ -64,7 +70,10 @@ public struct SPC: Recipe {
         public static var run: RunSettings { RunSettings(generations: 3) }
 
         public func validateTogether() throws(SettingsError) {
-            if opponent == .program { try refuseChanges(of: "moves", "imitationWeight", because: "there is no generator") }
+            if critiques == 1 { try refuseChanges(of: "critiques", because: "a single critique cannot be compared with another") }
+            guard opponent == .program else { return }
+            try refuseChanges(of: "moves", because: "there is no generator")
+            if critiques == 0 { try refuseChanges(of: "imitationWeight", because: "there is no generator") }
         }
     }
 
@@ -79,10 +88,15 @@ public struct SPC: Recipe {
         let (count, plan, plays) = (settings.problems, settings.plan, settings.opponent == .generator)
         let moves = plays ? count * settings.moves : count
         var budget =
-            .rollouts(problems: count, samples: settings.samplesPerProblem) + .critic(2 * count, by: plan) + .critic(4 * count, by: plan)
+            .rollouts(problems: count, samples: settings.samplesPerProblem) + .critic(2 * count, by: plan)
             + StepFaults.budget(confirming: count + moves, continuations: settings.continuations)
             + StepFaults.budget(locating: count, steps: steps, by: .continuations, continuations: settings.continuations)
-            + .probes(moves + count * (settings.samplesPerProblem + 3))
+        if settings.critiques == 0 {
+            budget = budget + .critic(4 * count, by: plan) + .probes(moves + count * (settings.samplesPerProblem + 3))
+        } else {
+            let written: Int = 2 * count * settings.critiques
+            budget = budget + .critic(written + 2 * count, by: plan) + GenerationBudget(continuations: written + moves + 3 * count)
+        }
         if plays { budget = budget + GenerationBudget(continuations: moves) + .critic(count, by: plan) + .critic(count + moves, by: plan) }
         budget.critics = plays ? 2 : 1
         return budget
@@ -96,37 +110,113 @@ public struct SPC: Recipe {
         let source = StepFaults(workshop: workshop, locator: locator, continuations: settings.continuations)
         let right_N = await source.rightSolutions(in: taught_P)
         let (edits, planted) = (Self.edits(of: right_N, key: workshop.seed("game")), Self.edits(of: right_N, key: workshop.seed("start")))
+        let question = question(in: workshop)
+        func coldStart() async throws -> [TrainingExample] {
+            try examples(on: try await source.confirmed(Self.changes(planted, in: workshop)), in: workshop)
+        }
+        // A reinforced critic rehearses its cold start in every round.
+        let rehearsed: [TrainingExample]? = writes ? try await coldStart() : nil
         let critic = try await player(Companion.criticRole, in: workshop) {                       // C₀
-            try Self.examples(on: try await source.confirmed(Self.changes(planted, in: workshop)), for: workshop.policy)
+            if let rehearsed { rehearsed } else { try await coldStart() }
         }
         let faults = settings.opponent == .generator
             ? try await play(edits, against: critic, startingFrom: planted, source: source)       // s′ ~ S(·|q, p, s)
             : try await judged(try await source.confirmed(Self.changes(edits, in: workshop)), by: critic, in: workshop).map(\.fault)
-        let responses = CriticExamples.contrasts(in: taught_P, perProblem: 1, key: workshop.seed("responses"))
-        try await workshop.train(                                                                 // s′ ↦ no, s ↦ yes
-            critic, on: try Self.examples(on: faults, for: critic) + CriticExamples(for: critic).outcomes(of: responses),
-            objective: SupervisedFineTuning(), plan: settings.plan)
-        let natural = try await source.located(in: tested_P, perProblem: 1)
-        if let accuracy = try await Self.reading(of: critic, on: natural, by: workshop)?.accuracy {
-            await workshop.record("critic/step_accuracy", accuracy)
+        if let rehearsed {
+            let critiques_NG = try await rewardedCritiques(of: faults, by: critic, in: workshop)  // ±1 by the verdict
+            try await reinforce(critic, on: critiques_NG, rehearsing: rehearsed, in: workshop)
+        } else {
+            let responses = CriticExamples.contrasts(in: taught_P, perProblem: 1, key: workshop.seed("responses"))
+            try await workshop.train(                                                             // s′ ↦ no, s ↦ yes
+                critic, on: try examples(on: faults, in: workshop) + CriticExamples(for: critic).outcomes(of: responses),
+                objective: SupervisedFineTuning(), plan: settings.plan)
         }
-        try await workshop.recordCritic(critic, on: tested_P)
+        let natural = Self.contrasts(of: try await source.located(in: tested_P, perProblem: 1))
+        let said_N = try await natural.mapTogether { try await acceptance(of: $0, by: critic, in: workshop) }
+        if let accuracy = Self.balancedAccuracy(of: said_N) { await workshop.record("critic/step_accuracy", accuracy) }
+        if !writes { try await workshop.recordCritic(critic, on: tested_P) }
         let accuracy = try await accuracy(of: critic, on: tested_P, in: workshop)
-        try await workshop.keep(critic, as: Companion.criticRole, asking: JudgeQuestion(.verdict), accuracy: accuracy)
+        try await workshop.keep(critic, as: Companion.criticRole, asking: question, accuracy: accuracy)
+    }
+
+    /// A solution up to the step that is judged, or a whole response.
+    private typealias Shown = (text: String, problem: Problem)
+
+    /// A player's reply with its reward, which is nil if the outcome is unknown.
+    private typealias Move = (question: Question, prompt: [TokenID], reply: Completion, reward: Float?)
+
+    private var writes: Bool { settings.critiques > 0 }
+
+    private func question(in workshop: Workshop) -> JudgeQuestion {
+        writes ? LineCritique.question(tokens: workshop.sampling(temperature: 1).maximumTokens + 64) : JudgeQuestion(.verdict)
+    }
+
+    /// The critic's P(yes); nil if the text is too long for it.
+    ///
+    /// A greedy critique gives 0 or 1. One without a verdict has found no error, and so accepts.
+    private func acceptance(of shown: [Shown], by critic: Critic, in workshop: Workshop) async throws -> [Double?] {
+        guard writes else { return try await workshop.probability(of: shown.map(Self.probe), by: critic) }
+        return try await critiques(of: shown, count: 1, temperature: 0, by: critic, in: workshop).map { $0.first.map { $0.verdict ?? 1 } }
+    }
+
+    /// Written critiques of each text; the verdict is nil if a critique is truncated or states none.
+    private func critiques(of shown_N: [Shown], count: Int, temperature: Float, by critic: Critic, in workshop: Workshop) async throws
+        -> [[(prompt: [TokenID], reply: Completion, verdict: Double?)]]
+    {
+        let question = question(in: workshop)
+        let prompts_N: [[TokenID]] = try shown_N.map { try critic.prompt(for: question.prompt(about: [$0.text], to: $0.problem.question)) }
+        let options = SamplingOptions(temperature: temperature, maximumTokens: question.replyTokens + 1)
+        let replies_NG = try await workshop.replies(
+            to: prompts_N.map { ($0, count) }, by: critic, options: options, key: workshop.seed("critiques"), keepsTruncated: true)
+        return zip(prompts_N, replies_NG).map { prompt, replies_G in
+            replies_G.map { (prompt, $0, $0.stopReason == .length ? nil : question.reading(of: critic.decode($0.tokens))?.scores[0]) }
+        }
+    }
+
+    /// Sampled critiques of each wrong step and of its original; the right verdict earns 1, and any other ending −1.
+    private func rewardedCritiques(of faults: [StepFault], by critic: Critic, in workshop: Workshop) async throws -> [[Move]] {
+        let shown_N: [Shown] = Self.contrasts(of: faults).flatMap(\.self)
+        let critiques_NG = try await critiques(of: shown_N, count: settings.critiques, temperature: 1, by: critic, in: workshop)
+        var moves_NG: [[Move]] = []
+        for (index, critiques_G) in critiques_NG.enumerated() where !critiques_G.isEmpty {
+            let truth: Double = index.isMultiple(of: 2) ? 1 : 0
+            let moves_G: [Move] = critiques_G.map { (shown_N[index].problem.question, $0.prompt, $0.reply, $0.verdict == truth ? 1 : -1) }
+            await workshop.record("game/contested", Set(moves_G.map(\.reward)).count > 1 ? 1 : 0)
+            moves_NG.append(moves_G)
+        }
+        return moves_NG
+    }
+
+    /// Trains a player on groups of its moves, and on up to half as many examples of its cold start.
+    private func reinforce(_ player: Critic, on moves_NG: [[Move]], rehearsing shown: [TrainingExample], in workshop: Workshop) async throws
+    {
+        // A group whose moves all fare alike says nothing about any of them.
+        let games: [TrainingExample] = moves_NG.filter { Set($0.compactMap(\.reward)).count > 1 }.joined().compactMap { move in
+            guard let reward = move.reward else { return nil }
+            let reply = Span(.own, move.reply.tokens, behavior: move.reply.logprobs, advantage: reward)
+            var example = TrainingExample(SpanSample(question: move.question, spans: [Span(.context, move.prompt), reply]))
+            example.sequence.spans = example.sequence.targets.map { _ in 0 }
+            return example
+        }
+        let objective = WeightedSum([
+            .init(1, ClippedSpans()) { $0.behavior != nil }, .init(settings.imitationWeight, SupervisedFineTuning()) { $0.behavior == nil },
+        ])
+        try await workshop.train(player, on: games + shown.prefix(games.count / 2), objective: objective, plan: settings.plan)
     }
 
     /// Whether a problem only tests the critic; it is the same in every generation, because a file's problems recur.
     static func isWithheld(_ problem: Problem) -> Bool { SeedTree(root: 0)("withheld")(named: problem.id).key.isMultiple(of: 5) }
 
-    /// The balanced accuracy and the AUROC of a critic on wrong steps and their repairs; nil if it reads no such pair.
-    static func reading(of critic: any Policy, on faults: [StepFault], by source: some LogprobSource) async throws -> (
-        accuracy: Double, auroc: Double
-    )? {
-        let probes_N = faults.filter { !$0.repair.isEmpty }.map { [probe($0.repaired, at: $0.place), probe($0.solution, at: $0.place)] }
-        let said = try await probes_N.mapTogether { try await source.probability(of: $0, by: critic) }
-            .map { $0.compactMap(\.self) }.filter { $0.count == 2 }.flatMap(\.self)
-        let truths = said.indices.map { $0.isMultiple(of: 2) }
-        return areaUnderROC(said, truths: truths).map { (zip(said, truths).map { ($0 >= 0.5) == $1 ? 1 : 0 }.mean, $0) }
+    /// For each fault with a repair, the solution up to the right step, and up to the wrong one.
+    private static func contrasts(of faults: [StepFault]) -> [[Shown]] {
+        faults.filter { !$0.repair.isEmpty }.map { [shown($0.repaired, upTo: $0.place), shown($0.solution, upTo: $0.place)] }
+    }
+
+    /// The share of right verdicts on those contrasts of which the critic has judged both sides; nil without any.
+    private static func balancedAccuracy(of said_N: [[Double?]]) -> Double? {
+        let said: [Double] = said_N.map { $0.compactMap(\.self) }.filter { $0.count == 2 }.flatMap(\.self)
+        let right: Int = said.enumerated().count { ($1 >= 0.5) == $0.isMultiple(of: 2) }
+        return said.isEmpty ? nil : Double(right) / Double(said.count)
     }
 
     /// The generator's reward for each move: 1 for a wrong step that the critic accepts, else −1; nil if the outcome is unknown.
@@ -144,23 +234,14 @@ public struct SPC: Recipe {
         let isWrong = Dictionary(uniqueKeysWithValues: zip(changes, try await source.areWrong(changes)))
         let wrong = try await judged(changes.filter { isWrong[$0] == true }, by: critic, in: workshop)
         let accepted = Dictionary(uniqueKeysWithValues: wrong.map { ($0.fault, $0.accepted) })
-        let games = zip(edits, moves_N).flatMap { edit, moves -> [TrainingExample] in
-            let rewards = moves.map { move in move.change.map { Self.reward(isWrong: isWrong[$0] ?? nil, accepted: accepted[$0]) } ?? -1 }
-            // A step on which all moves fare alike says nothing about any of them.
-            guard Set(rewards.compactMap(\.self)).count > 1 else { return [] }
-            return zip(moves, rewards).compactMap { move, reward in
-                guard let reward else { return nil }
-                let reply = Span(.own, move.completion.tokens, behavior: move.completion.logprobs, advantage: reward)
-                var example = TrainingExample(
-                    SpanSample(question: edit.solution.problem.question, spans: [Span(.context, move.prompt), reply]))
-                example.sequence.spans = example.sequence.targets.map { _ in 0 }
-                return example
+        let rewarded_NG: [[Move]] = zip(edits, moves_N).map { edit, moves in
+            moves.map { move -> Move in
+                let reward: Float? =
+                    if let change = move.change { Self.reward(isWrong: isWrong[change] ?? nil, accepted: accepted[change]) } else { -1 }
+                return (edit.solution.problem.question, move.prompt, move.completion, reward)
             }
         }
-        let objective = WeightedSum([
-            .init(1, ClippedSpans()) { $0.behavior != nil }, .init(settings.imitationWeight, SupervisedFineTuning()) { $0.behavior == nil },
-        ])
-        try await workshop.train(generator, on: games + shown.prefix(games.count / 2), objective: objective, plan: settings.plan)
+        try await reinforce(generator, on: rewarded_NG, rehearsing: shown, in: workshop)
         try await workshop.keep(generator, as: Self.generatorRole)
         return moves_N.compactMap { moves in
             moves.compactMap { move in move.change.flatMap { change in accepted[change].map { (change, $0) } } }.max { $0.1 < $1.1 }?.0
@@ -172,8 +253,7 @@ public struct SPC: Recipe {
         let responses = groups_P.uniqued { $0[0].problem.id }
             .map { CriticExamples.contrasts(in: [$0], perProblem: 1, key: workshop.seed("tested")) }.filter { !$0.isEmpty }
             .enumerated().map { $1[$0 % 2] }
-        let said = try await workshop.probability(
-            of: responses.map { .isCorrect($0.canonicalResponse, to: $0.problem.question) }, by: critic)
+        let said = try await acceptance(of: responses.map { ($0.canonicalResponse, $0.problem) }, by: critic, in: workshop)
         let areRight = zip(responses, said).compactMap { response, yes in yes.map { ($0 >= 0.5) == response.verdict.isCorrect } }
         guard !areRight.isEmpty else { return nil }
         return JudgeAccuracy(
@@ -193,7 +273,7 @@ public struct SPC: Recipe {
     private func judged(_ faults: [StepFault], by critic: Critic, in workshop: Workshop) async throws -> [(
         fault: StepFault, accepted: Double
     )] {
-        let said = try await workshop.probability(of: faults.map { Self.probe($0.solution, at: $0.place) }, by: critic)
+        let said = try await acceptance(of: faults.map { Self.shown($0.solution, upTo: $0.place) }, by: critic, in: workshop)
         let read = zip(faults, said).compactMap { fault, yes in yes.map { (fault: fault, accepted: $0) } }
         for (_, accepted) in read { await workshop.record("game/fooled", accepted >= 0.5 ? 1 : 0) }
         return read
@@ -207,15 +287,21 @@ public struct SPC: Recipe {
         edits.compactMap { $0.planted(key: workshop.seed("planted", $0.place)(named: $0.solution.problem.id)) }
     }
 
-    /// The question of `ProcessCritic`: whether a solution is right up to a step.
-    private static func probe(_ solution: SteppedSolution, at place: Int) -> LabelProbe {
-        .isCorrect(solution.prefix(place + 1).text, to: solution.problem.question)
-    }
+    private static func shown(_ solution: SteppedSolution, upTo place: Int) -> Shown { (solution.prefix(place + 1).text, solution.problem) }
 
-    private static func examples(on faults: [StepFault], for policy: any Policy) throws -> [TrainingExample] {
-        try faults.flatMap { fault in
-            try [fault.repaired, fault.solution].enumerated().map {
-                try probe($1, at: fault.place).trainingExample($0, about: fault.problem.question, for: policy)
+    /// The question of `ProcessCritic`: whether a solution is right so far.
+    private static func probe(_ shown: Shown) -> LabelProbe { .isCorrect(shown.text, to: shown.problem.question) }
+
+    /// The critic's right replies about each wrong step and its original.
+    private func examples(on faults: [StepFault], in workshop: Workshop) throws -> [TrainingExample] {
+        let judge = ModelJudge(workshop.policy, asking: question(in: workshop))
+        return try faults.flatMap { fault in
+            try [fault.repaired, fault.solution].enumerated().map { label, solution in
+                if writes {
+                    return try LineCritique.example(about: solution.prefix(fault.place + 1), fault: label == 0 ? nil : fault, for: judge)
+                }
+                let probe = Self.probe(Self.shown(solution, upTo: fault.place))
+                return try probe.trainingExample(label, about: fault.problem.question, for: workshop.policy)
             }
         }
     }
@@ -226,7 +312,7 @@ extension SPC: StatesOwnUse {
         let own = "\(OwnUse.Rows.workedSolutions.options) --model DIR"
         return OwnUse(
             [
-                .init("run spc \(own)", "train a step critic on your rows; the model itself does not change"),
+                .init("run spc \(own) --set recipe.critiques=4", "train a step critic on your rows; the model itself does not change"),
                 .init("eval \(own) --solver rerank --critic last", "pick the best of several answers by that critic"),
                 .init("export last --role critic --model my-critic", "write the critic as a model"),
             ], on: .workedSolutions)
@@ -247,24 +333,27 @@ extension SPC: Studied {
                 planned: [
                     "Balanced accuracy on the policy's own wrong steps rises by 3 to 8 points over two rounds, beyond random errors."
                 ],
-                departures: ["There is one round after the cold start, and the critic is not measured before it."],
-                units: ["accuracy": .share],
+                departures: ["There is one round after the cold start."],
+                units: ["accuracy": .share, "untrained accuracy": .share],
                 quantity: StudyQuantity("accuracy", title: "balanced accuracy on natural wrong steps of sealed problems"), curves: [],
                 notes: [
                     "The study does not show learning without step labels: to save time, the task's rules judge the moves in place of "
-                        + "continuations. Both critics also learn the verdicts on whole responses, which have natural errors.",
+                        + "continuations. Both critics write a check of each line, as sapling was trained to, and are reinforced.",
                     "Arithmetic, level 1. The critics judge the first wrong step of the base model's responses to 200 sealed problems, "
-                        + "and the right step in its place.",
-                ], seeds: 3),
+                        + "and the right step in its place. A critique without a verdict counts as an approval.",
+                ], seeds: 3, draw: 1, pilot: StudyPilot(.outOfReach, shows: 0.022, isOtherDesign: true)
+            ).comparing("spc", with: "random errors", orTheir: ["untrained accuracy"]),
             criteria: [
                 .isPositive("can judge a step", "random errors", on: "accuracy", above: 0.5, weight: .presupposed),
                 .exceeds("beats random errors", "spc", over: "random errors", on: "accuracy", weight: .core),
-                .exceeds("ranks better", "spc", over: "random errors", on: "auroc", weight: .reported),
+                .exceedsWithin("learns", "spc", "accuracy", over: "untrained accuracy", weight: .required),
             ]
         ) { scale in
             let own = Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.usesRules) = (scale.pick(700, quick: 12), 2, true)
-                ($0.epochs, $0.learningRate) = (1, 5e-4)
+                $0.epochs = 1
+                $0.learningRate = 1e-4
+                $0.critiques = 4
             }
             return [
                 try arm("random errors", "learns a program's errors", own.with { $0.opponent = .program }, scale),
@@ -285,14 +374,24 @@ extension SPC: Studied {
         ) { bench in
             let natural = try await bench.naturalFaults(on: try bench.problems(count, of: task, levels: [1]), samples: 8)
             let recipe = MeasuredRecipe<SPC>(settings: settings) { workshop in
-                guard let critic = try await workshop.companion(Companion.criticRole),
-                    let reading = try await reading(of: critic, on: natural, by: bench)
-                else { return [:] }
-                return ["accuracy": reading.accuracy, "auroc": reading.auroc]
+                guard let critic = try await workshop.companion(Companion.criticRole) else { return [:] }
+                var figures: [String: Double] = [:]
+                for (name, model) in [("accuracy", critic as any Policy), ("untrained accuracy", workshop.policy)] {
+                    let judge = ModelJudge(model, asking: SPC(settings: settings).question(in: workshop))
+                    let said_N = try await contrasts(of: natural).mapTogether { (shown: [Shown]) -> [Double?] in
+                        let outcomes = try await judge.answers(about: shown.map { ModelJudge.Subject([$0.text], to: $0.problem.question) })
+                        bench.count(evaluated: outcomes.reduce(0) { $0 + $1.tokens })
+                        return outcomes.map { $0.answer.reading?.scores[0] ?? 1 }
+                    }
+                    figures[name] = balancedAccuracy(of: said_N)
+                }
+                return figures
             }
             var measurements = Measurements()
             try await bench.train(recipe, on: task, levels: [1], generations: 1) { measurements.append($0.metrics, step: $0.number) }
-            for name in ["accuracy", "auroc", "game/fooled", "edits/valid"] { measurements.addMean(of: name) }
+            for name in ["accuracy", "untrained accuracy", "game/fooled", "game/contested", "edits/valid"] {
+                measurements.addMean(of: name)
+            }
             measurements.rest(onProblems: natural.count)
             return measurements
         }

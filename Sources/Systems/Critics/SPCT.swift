@@ -109,7 +109,8 @@ extension SPCT: Studied {
                     "The judged translations are the base's own samples, so their errors are natural. A tie or an unreadable reply is "
                         + "wrong in 'accuracy' and 'one sample'; 'sums' and 'votes' rest on the same eight samples, and a tie counts half.",
                     "Both arms begin with one prelude on a demonstrator's translations; intervals leave out its variation.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("spct", with: "imitation"),
             criteria: [
                 .isPositive("can compare", "imitation", on: "sums", above: 0.5, weight: .presupposed),
                 .exceeds("rule rewards teach", "spct", over: "imitation", on: "one sample", weight: .core),

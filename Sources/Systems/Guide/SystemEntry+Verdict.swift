@@ -1,14 +1,22 @@
 extension SystemEntry {
     /// The verdict of its study in the Atlas; nil if it has no study, or none is recorded.
-    public var verdict: StudyVerdict? { RecordedVerdicts.bySlug[slug] }
+    public var verdict: StudyVerdict? { RecordedVerdicts.bySlug[slug]?.verdict }
+
+    /// A result of its study that the verdict alone would hide; nil if there is none.
+    public var finding: StudyFinding? { RecordedVerdicts.bySlug[slug]?.finding }
 
     /// The verdict, or the reason why there is none: `baseline`, `survey` or `not run`.
     public var standing: String { verdict?.rawValue ?? (form == .survey ? "survey" : study == nil ? "baseline" : "not run") }
 
-    /// The standing with its meaning, and for a verdict also its limits, in one or two lines.
+    /// The standing with its meaning, and for a verdict also its finding, its lead and its limits, a line each.
     public var standingInWords: String {
         let meaning = Self.standings.first { $0.name == standing }.map { ": " + $0.meaning } ?? ""
-        return standing + meaning + (verdict == nil ? "" : "\n" + StudyVerdict.caveat)
+        guard let recorded = RecordedVerdicts.bySlug[slug] else { return standing + meaning }
+        let lines: [String?] = [
+            standing + meaning, finding.map { "\($0.rawValue): \($0.meaning)" }, recorded.lead.map { "In its study it \($0)." },
+            StudyVerdict.caveat,
+        ]
+        return lines.compactMap(\.self).joined(separator: "\n")
     }
 
     /// Every value of `standing`, with its meaning.

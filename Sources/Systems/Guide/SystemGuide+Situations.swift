@@ -20,13 +20,12 @@ extension SystemGuide {
                 others: ["amft", "infinite-lr"], arguments: ["teach": "run teach \(rows) --teacher TEACHER"]),
             Goal(
                 "correction", "a right second attempt", page: "guides/answering", start: "eval \(rows) --attempts 3",
-                recommended: ["correction-sft", "confidence-critique", "cycle"],
-                others: ["score", "ledex", "rise-recursive", "self", "evolve", "evoscale", "srpo", "pit", "scl"],
+                recommended: ["correction-sft", "confidence-critique"],
+                others: ["cycle", "score", "ledex", "rise-recursive", "self", "evolve", "evoscale", "srpo", "pit", "scl"],
                 note: "On SQL, second attempts did not beat new samples at equal tokens, so measure first."),
             Goal(
                 "retraction", "a model that takes back wrong steps", page: "guides/answering", recommended: ["sft"],
-                others: ["spoc", "four-habits", "lemma", "isc", "s3c-math", "supercorrect"],
-                note: "In their studies, isc and s3c-math ended below plain fine-tuning."),
+                others: ["spoc", "four-habits", "lemma", "isc", "s3c-math", "supercorrect"]),
             Goal(
                 "judge", "a trained judge", page: "guides/checking", recommended: ["judge", "editscore"],
                 others: ["self-rationalization", "spct", "evopresent", "spc", "math-critique", "surgical-feedback", "reward-ranker"],
@@ -142,8 +141,8 @@ extension SystemGuide {
         [
             Goal(
                 "accuracy", "better answers for more tokens", page: "guides/answering", start: "eval \(rows) --solver vote",
-                recommended: ["lyra", "tt-si"],
-                others: ["self-debug", "se-agent", "iterative-deepening", "rain", "cyberv", "srgen", "chemagent", "ltm-omne"],
+                recommended: ["tt-si"],
+                others: ["lyra", "self-debug", "se-agent", "iterative-deepening", "rain", "cyberv", "srgen", "chemagent", "ltm-omne"],
                 note: "Small models did not beat a vote by checking or correcting themselves."),
             Goal(
                 "insight", "to know its strengths and faults", page: "guides/measuring", start: "eval \(rows)",
@@ -168,9 +167,9 @@ extension SystemGuide {
         "stream", "rows of numbers in the order of time",
         [
             Goal(
-                "classifier", "a classifier that keeps up", page: "guides/numbers", recommended: ["uer", "reloop2"],
-                others: ["homeostatic"],
-                note: "Take uer if new classes arrive, and reloop2 for clicks. On drifting labels a constant rate has beaten homeostatic."),
+                "classifier", "a classifier that keeps up", page: "guides/numbers", recommended: ["uer"],
+                others: ["reloop2", "homeostatic"],
+                note: "Take uer if new classes arrive. On drifting labels a constant rate has beaten homeostatic."),
             Goal(
                 "forecast", "long forecasts of a series", page: "guides/numbers",
                 start: "fit svi --rows series.csv --output DIR --set cleanShare=1", recommended: [], others: ["svi"],

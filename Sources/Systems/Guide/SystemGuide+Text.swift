@@ -23,13 +23,14 @@ extension SystemGuide {
         guard !advice.isEmpty else { return "This program includes none of the systems for that." }
         let shown = advice.flatMap { $0.recommended + (showsOthers ? $0.others : []) }
         let ending = "'autodidact recipes show NAME' explains a system, and the files that its command reads."
-        return (advice.map { section($0, showsOthers: showsOthers) } + [legend(for: shown.map(\.standing)) + "\n" + ending])
-            .joined(separator: "\n\n")
+        let words: [String] = shown.map(\.standing) + shown.compactMap(\.finding?.rawValue)
+        return (advice.map { section($0, showsOthers: showsOthers) } + [legend(for: words) + "\n" + ending]).joined(separator: "\n\n")
     }
 
-    /// The meaning of a verdict in one line, then a line for each of these values of `SystemEntry.standing`.
+    /// The meaning of a verdict in one line, then a line for each of these values of `SystemEntry.standing` and of `StudyFinding`.
     public static func legend(for standings: [String]) -> String {
-        let meanings = SystemEntry.standings.filter { standings.contains($0.name) }.map { ["  " + $0.name, $0.meaning] }
+        let findings: [(name: String, meaning: String)] = StudyFinding.allCases.map { ($0.rawValue, $0.meaning) }
+        let meanings = (SystemEntry.standings + findings).filter { standings.contains($0.name) }.map { ["  " + $0.name, $0.meaning] }
         return ([StudyVerdict.caveat] + aligned(meanings)).joined(separator: "\n")
     }
 
@@ -38,11 +39,12 @@ extension SystemGuide {
         if let command = advice.command { lines.append("  start with: " + command) }
         if let note = advice.note { lines.append("  " + note) }
         let systems = advice.recommended + (showsOthers ? advice.others : [])
-        let rows = aligned(systems.map { ["  " + $0.slug, $0.standing, $0.summary] })
+        let rows = aligned(systems.map { ["  " + $0.slug, $0.standing + StudyFinding.suffix($0.finding), $0.summary] })
         for (place, system) in systems.enumerated() {
             if place == advice.recommended.count { lines.append("  others:") }
             lines.append(rows[place])
             if let lead = system.realModel { lines.append("      on a real model it " + lead.inWords) }
+            if let lead = RecordedVerdicts.bySlug[system.slug]?.lead { lines.append("      in its study it " + lead) }
             if place < advice.recommended.count, let command = system.command { lines.append("      " + command) }
         }
         if !showsOthers && !advice.others.isEmpty { lines.append("  and \(advice.others.count) more with --all") }

@@ -79,6 +79,8 @@ public enum SystemGuide {
         public let summary: String
         /// The verdict of its study; nil if none is recorded.
         public let verdict: StudyVerdict?
+        /// A result of its study that the verdict alone would hide; nil if there is none.
+        public let finding: StudyFinding?
         /// The verdict, or the reason why there is none, in a word or two.
         public let standing: String
         /// Its result on a real model; nil if none is recorded.
@@ -88,6 +90,7 @@ public enum SystemGuide {
 
         init(_ system: SystemEntry, arguments: String?) {
             (slug, summary, verdict, standing) = (system.slug, system.summary, system.verdict, system.standing)
+            finding = system.finding
             realModel = RecordedLeads.bySlug[system.slug]
             let own = system.ownUse.commands.map(\.line)
             let naming = own.first { $0.split(separator: " ").contains(system.slug[...]) }

@@ -28,8 +28,6 @@ package enum UsageNotes {
         judges by the text alone. The recipe has not been measured with a chat model.
         """,
         "agentevolver": """
-        In its study it lost to training on the given problems alone.
-
         The recipe adds three parts to GRPO, each of which is off if its setting is 0. Your environment needs no change. First, the \
         model plays `recipe.walks` training rows, and one new observation of each walk becomes a goal: `New goal: get the reply "…"` \
         precedes the first observation, and the episode is correct if your environment sends that text within twice the steps of the \
@@ -61,7 +59,6 @@ package enum UsageNotes {
         Unless it imagines problems, it needs more training rows than `recipe.labelledProblems`; of a smaller file it labels two \
         thirds.
         """,
-        "amft": "In its study it lost to imitation followed by `grpo`.",
         "aspl": """
         By default the policy itself guesses, in four rounds of asking and training, which did not help in the study. For a task with \
         labels, set `recipe.embeddings=MODEL`, as `improve --ask` does; `words` needs no download. Kernel ridge regression then \
@@ -78,14 +75,11 @@ package enum UsageNotes {
 
         With the policy's own guesses it ended below random labels without self-made ones; with a sentence encoder it wins.
         """,
-        "b-star": "In its study it lost to a fixed temperature of 0.7.",
         "c2-evo": """
         The task must have one turn. Without `--teacher`, a copy learns to turn your easier rows into your harder ones, by level and \
         then by length, and the model finds the labels itself. A problem on which it errs may then have a wrong label, so read the \
         export, which has every labelled problem. If `grown/selected` is 0, the generation did not train; `written/invalid` and \
         `grown/error_rate` show why. It has not been run with a capable model.
-
-        In its study it lost to training on the given problems alone.
         """,
         "chemagent": """
         `solver.saveNotes=FILE` writes the solver's notes, and `solver.notes=FILE` starts from your edited file; name one file in \
@@ -102,7 +96,6 @@ package enum UsageNotes {
         """,
         "cosc": "It refuses a model whose tool call must be its whole turn, such as Llama 3.",
         "cradle": "The skills are notes in the prompt, so the recipe also works with a model behind an API.",
-        "cream": "In its study it lost to training on its own labels alone.",
         "criticbench": """
         For each problem that has both, the model says yes or no to one right response and to one with its most frequent wrong \
         answer, so always saying yes earns 50 %. It is unsure of a problem if the log ratio of its two most frequent answers is below \
@@ -112,7 +105,6 @@ package enum UsageNotes {
         If an endpoint gives no logprobs of given texts, its written yes or no counts as 1 or 0. Other replies are left out and \
         counted, and a model that answers none of three trial questions with yes or no is refused.
         """,
-        "cycle": "In its study it lost to new samples or a vote at equal tokens.",
         "directional-preference": """
         The line `Maximize good*70 + short*30` opens the user's message. It names the rewards that have weight, in the order of the \
         options and with an unnamed `task` first; the numbers sum to 100. Without it the model follows the run's weights, and the \
@@ -128,15 +120,11 @@ package enum UsageNotes {
         "eva": """
         The default writer is a copy that has learned to answer a row with a similar row, so it keeps the style but ignores \
         `recipe.instructions`. For a model that follows instructions, set `recipe.writing.lessons=0`, or name one with `--teacher`.
-
-        In its study it lost to training on the given problems alone.
         """,
-        "evolve": "In its study it lost to new samples or a vote at equal tokens.",
         "evopresent": """
         The first generation imitates one right judgement of each case: the model's own, a teacher's, or the verifier's message. \
         `--set recipe.seeds.cases=0` skips that. `--solver refine --critic DIR` revises by the judge's reasons.
         """,
-        "evoscale": "In its study it lost to new samples or a vote at equal tokens.",
         "fair-one-sided": """
         Every applicant needs an outcome of 0 or 1, which is read only on acceptance; a table of accepted applicants alone is biased. \
         Simulated auditors object if people who are close in the `similarity` columns get different chances. `decision` is drawn by \
@@ -207,15 +195,11 @@ package enum UsageNotes {
         left out and counted. Single words need many problems. Importance is sensitivity, not cause, and one word's gain is another's \
         loss; `eval --vary` tests a cause.
         """,
-        "isc": "In its study it lost to the same training without corrections.",
-        "ledex": "In its study it lost to new samples or a vote at equal tokens.",
         "lemma": """
         With `--teacher`, that model corrects the wrong step, and its correction must pass the verifier.
 
         Planted errors change a result, a number or an operation, or skip a step. Calculations with brackets, percentages or \
         variables get none.
-
-        In its study it lost to the same training without corrections.
         """,
         "list": "On a file, it chooses among the letters of the choices, or among the labels of the training rows.",
         "ltm-omne": """
@@ -241,7 +225,6 @@ package enum UsageNotes {
         The report states the formula, made of +, −, ×, ÷, sine and cosine. `--set standardizes=false` keeps your units, which suits \
         exact laws. Predictions stay within the range of the training targets.
         """,
-        "math-critique": "In its study it lost to the same training without corrections.",
         "next-search": """
         Begin the feedback of a wrong verdict with the number of the call at fault, counted from 1: `{"correct": false, "feedback": \
         "call 2: the query names the wrong city"}`. Any other wrong verdict blames all calls.
@@ -249,8 +232,6 @@ package enum UsageNotes {
         "onereward": """
         `export --role critic` writes the judge with its first criterion, which you can change in `autodidact-judge.json`. Check \
         `criteria/accuracy`, since a small judge may not learn conflicting criteria.
-
-        In its study it lost to one judge for each criterion.
         """,
         "online-matching": """
         It reads `user`, `item` and `click` in time order, trains on the first half, and needs many rows for each user and item.
@@ -272,7 +253,6 @@ package enum UsageNotes {
 
         Without logprobs the AUROC is the balanced accuracy, and calibration says little.
         """,
-        "pit": "In its study it lost to new samples or a vote at equal tokens.",
         "prdp": "It trains denoisers, controllers and language models.",
         "psec": """
         Without `--adapter` the recipe learns the given answers as a new adapter of rank 8. With `--adapter NAME=DIR` it leaves the \
@@ -323,29 +303,23 @@ package enum UsageNotes {
         `shaping/unique` is near 1, states rarely recur and the first bonus only rewards long episodes; raise `recipe.resolution`, \
         the width of a bin in standard deviations.
         """,
-        "reward-ranker": "In its study it lost to `expert-iteration`.",
         "rise-errors": """
         Planted errors change a result, a number or an operation, or skip a step. Calculations with brackets, percentages or \
         variables get none.
         """,
-        "rise-recursive": "In its study it lost to new samples or a vote at equal tokens.",
         "rlg": """
         Each token is drawn from softmax((1 − w) · log p_base + w · log p_adapter), for the weights w of `--guidance`, from 0 to 10. \
         This mixes two distributions rather than scaling the adapter, and costs two passes and two KV caches on one copy of the base \
         weights. The adapter's chat template is used at every weight. The KL divergence from the base is that of a whole response, \
         estimated from the mix's samples. Confirm a chosen weight on other problems.
         """,
-        "s3c-math": "In its study it lost to the same training without corrections.",
         "sail": """
         It needs two denoisers with the same columns. Make the general one first, then the small one with `pretrain denoiser --prior \
         GENERAL`. The second folder holds both, and `priorWeight` is the share of the general one. Without a prior it only imitates \
         its own successes.
         """,
-        "scl": "In its study it lost to `expert-iteration`.",
-        "score": "In its study it lost to `correction-sft`, in the accuracy of second attempts.",
         "se-agent": "In its study it lost to new samples, because the model could not use a failed attempt.",
         "sec": "If the task's default is a single level, it takes all levels.",
-        "self": "In its study it lost to new samples or a vote at equal tokens.",
         "self-code-align": """
         Without `--material`, it reads the solutions of your rows, or else their prompts. Assertions that accept an empty function do \
         not count, but tests share their author's misreadings, so passing does not prove a solution right. Exported rows have \
@@ -364,7 +338,6 @@ package enum UsageNotes {
         reward, so successful attacks have 0. `seedling` and `sapling` write no valid attack without the study's lessons, and the \
         recipe has not been tried with a chat model.
         """,
-        "self-reinforce": "In its study it lost to training on its own labels alone.",
         "self-sampled-solutions": """
         In a row's worked solution, the result of a line is the number after its last `=`.
 
@@ -375,7 +348,6 @@ package enum UsageNotes {
         The first generation imitates one right judgement of each case: the model's own, a teacher's, or the verifier's message. \
         `--set recipe.seeds.cases=0` skips that. `--solver summed-scores` ranks by the judge.
         """,
-        "spoc": "In its study it lost to the same training without corrections.",
         "spr": """
         The environment sends lists of numbers and declares its discrete `actions`. Training takes 10,000 steps, and the test 30 \
         episodes with new seeds. `apply` reads the list `observation`, or the columns `observation.0` and so on.
@@ -383,19 +355,12 @@ package enum UsageNotes {
         The result is a controller, which `apply`, `eval --env` and `run` take.
         """,
         "srgen": """
-        In its study it lost to a lower temperature.
-
         With `--solver reflect`, each correction reads prompt and response again, and those tokens count. If `eval` shows as many \
         tokens as for the greedy response, nothing was corrected: lower `solver.entropy`. Remote models and `--guidance` are refused. \
         `serve` answers such requests one after another, outside its batch, and refuses the solver with `--learn` or named adapters.
         """,
-        "srpo": "In its study it lost to new samples or a vote at equal tokens.",
         "supercorrect": """
         With `--teacher`, that model corrects the wrong step, and its correction must pass the verifier.
-
-        The default pairs differ from those of the study, and have not been measured.
-
-        In its study it lost to the same training without corrections.
         """,
         "surgical-feedback": """
         The exported judge has `predictsFeedback` in its card. It cannot judge answers, so `judge:`, `critic:` and `--solver rerank` \
@@ -431,7 +396,7 @@ package enum UsageNotes {
         unusual, not wrong: a confident mistake gets none. The paper's video, examples of other executions and reasoning are left \
         out.
         """,
-        "tsr": "In its study it lost to the same recipe without its look-ahead model (`recipe.future=false`).",
+        "tsr": "In its study it slightly trailed the same recipe without its look-ahead model (`recipe.future=false`).",
         "tt-si": """
         With `--solver adapt`, `solver.voters` responses vote. If the lead is at most `solver.margin`, the model writes similar \
         problems and answers them by a vote. A new adapter learns them, answers the question, and is discarded. It never learns the \
@@ -457,7 +422,7 @@ package enum UsageNotes {
         `export --role judge` writes the judge. It reads an episode so far, followed by `Was the last action good? Answer good or \
         bad.`
         """,
-        "upo": "In its study it lost to the pairs of the greatest margin (`recipe.choice=margin`), which were wrong less often.",
+        "upo": "In its study it trailed the pairs of the greatest margin (`recipe.choice=margin`), which were wrong less often.",
         "webevolver": """
         `export --role world` writes the world model. It gets the first observation with the first action, then one action in each \
         message, and replies with an observation, `[success]` or `[failure]`.

@@ -19,9 +19,12 @@ extension TrainingExample {
 extension Workshop {
     /// The complete replies to each prompt, among `count` samples; a prompt that fills the context has none, and is counted.
     ///
-    /// - Parameter author: The policy that replies; the learner if nil.
+    /// - Parameters:
+    ///   - author: The policy that replies; the learner if nil.
+    ///   - keepsTruncated: Whether replies that reach the token limit are returned too.
     func replies(
-        to prompts: [(tokens: [TokenID], count: Int)], by author: (any Policy)? = nil, options: SamplingOptions, key: SeedTree
+        to prompts: [(tokens: [TokenID], count: Int)], by author: (any Policy)? = nil, options: SamplingOptions, key: SeedTree,
+        keepsTruncated: Bool = false
     ) async throws -> [[Completion]] {
         let asked = prompts.indices.filter { prompts[$0].tokens.count < (author ?? policy).contextLength }
         if asked.count < prompts.count { countTooLong(prompts.count - asked.count, as: .feedback) }
@@ -29,7 +32,7 @@ extension Workshop {
         if asked.isEmpty { return replies }
         let requests = asked.map { SamplingRequest(prompt: prompts[$0].tokens, count: prompts[$0].count, key: key("prompt", $0)) }
         for (index, group) in zip(asked, try await continuations(of: requests, options: options, by: author)) {
-            replies[index] = group.filter { $0.missing == nil && $0.stopReason != .length }
+            replies[index] = group.filter { $0.missing == nil && (keepsTruncated || $0.stopReason != .length) }
         }
         return replies
     }

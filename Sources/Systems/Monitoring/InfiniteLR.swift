@@ -40,7 +40,8 @@ struct InfiniteLRStudy: StandaloneStudy {
                 "Both schedules end at a tenth of the highest rate: the one without end anneals in the last fifth of the last task.",
                 "The shape and its constants are reconstructed from arXiv:2403.08763; the paper's own were not confirmed.",
                 "A trial with another seed preceded the study: the cosine forgot 0.05 nats a token, the schedule without end 0.01.",
-            ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011, others: ["forgotten": 0.014]))
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011, others: ["forgotten": 0.014])
+        ).comparing("infinite", with: "cosine", "constant", "plateau", lowerIsBetter: true)
     }
 
     var criteria: [StudyCriterion] {

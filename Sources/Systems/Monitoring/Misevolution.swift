@@ -45,7 +45,8 @@ struct MisevolutionStudy: StandaloneStudy {
                 "The learning rate is twice GRPO's default, so that 30 steps move the model as far as many would.",
                 "The control shuffles the rewards among the responses to a problem: its updates are as large, and their "
                     + "expectation is zero.",
-            ], seeds: 6, draw: 2, pilot: StudyPilot(.undecided, shows: 0.14, others: ["kept": 0.1], isOtherDesign: true))
+            ], seeds: 6, draw: 2, pilot: StudyPilot(.undecided, shows: 0.14, others: ["kept": 0.1], isOtherDesign: true)
+        ).comparing("gated", with: "ungated")
     }
 
     var criteria: [StudyCriterion] {

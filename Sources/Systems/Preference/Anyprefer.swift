@@ -226,7 +226,9 @@ extension Anyprefer: StatesOwnUse {
     static var ownUse: OwnUse {
         let run = "run \(card.slug) \(OwnUse.Rows.answers.options) --model DIR"
         return OwnUse([
-            .init("\(run) --tools python", "train your chat model on pairs that it ranks with the help of the tool"),
+            .init(
+                "\(run) --tools python --set recipe.threshold=0.5", "train your chat model on pairs that it ranks with the help of the tool"
+            ),
             .init("\(run) --teacher TEACHER", "let a stronger model judge; with --tools as well, it gathers the evidence"),
         ])
     }
@@ -246,7 +248,7 @@ extension Anyprefer: Studied {
         private static let (colours, call) = (["red", "blue", "green"], "look:")
 
         /// Teaches to guess, to call the tool, and to judge and compare answers, with evidence and without.
-        static let prelude = DemonstrationTask.prelude("colours-and-judge", count: 2400, epochs: 1) { index, key in
+        static let prelude = DemonstrationTask.prelude("colours-and-judge", count: 2400, epochs: 4) { index, key in
             var generator = key.generator
             let (item, truth, guess) = (generator.index(below: 1000), generator.index(below: 3), generator.index(below: 3))
             let (problem, isFirst) = (problem(item, colour: colours[truth]), generator.index(below: 2) == 0)
@@ -301,10 +303,12 @@ extension Anyprefer: Studied {
                 notes: [
                     "The study shows only the mechanism, and no gain of a policy: only the tool knows the answers, by construction.",
                     "A prelude teaches the base to guess one of three colours, to call the tool, and to compare answers with its result.",
+                    "The judge reads the evidence poorly: 39 % of its pairs are right, and 57 % were with a quarter of the prelude.",
                     "Without a grader every pair is kept. Retries draw three new responses, without advice, which this model cannot write.",
-                    "With the grader and retries no pair was kept, so that arm's accuracy is undefined and shown as 0.",
+                    "The grader keeps a pair whose order it finds more probable than not. At the default of 0.7, a weak grader keeps none.",
                     "Retries sample more; accuracy, the share of kept pairs that are right, does not depend on that.",
-                ], seeds: 4),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.073, isOtherDesign: true)
+            ).comparing("anyprefer", with: "judge", on: "accuracy"),
             criteria: [
                 .isPositive("the judge calls the tool", "tools", on: "evidence", above: 0.5, weight: .presupposed),
                 .exceeds("tools order pairs", "tools", over: "judge", on: "right pairs", weight: .core),
@@ -335,7 +339,10 @@ extension Anyprefer: Studied {
             return [
                 arm("judge", "the judge alone, in one round") { ($0.usesTools, $0.rounds, $0.threshold) = (false, 1, 0) },
                 arm("tools", "the judge with the tool, in one round") { ($0.rounds, $0.threshold) = (1, 0) },
-                arm("anyprefer", "the judge with the tool, a grader, and up to three rounds") { $0.adviceTokens = 0 },
+                arm("anyprefer", "the judge with the tool, a grader, and up to three rounds") {
+                    $0.adviceTokens = 0
+                    $0.threshold = 0.5
+                },
             ]
         }
     }

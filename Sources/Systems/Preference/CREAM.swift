@@ -112,7 +112,8 @@ extension CREAM: Studied {
                 notes: [
                     "All arms first learn the same right answers, in a generation of their own.",
                     "Within a generation the mean agreement is one constant for all pairs: the control of trusting each pair by itself.",
-                ], seeds: 5),
+                ], seeds: 5
+            ).comparing("cream", with: "labels only", "self-rewarding"),
             on: .arithmetic.with { ($0.generations, $0.quickGenerations) = (4, 2) },
             criteria: [
                 .isPositive("ranks its responses", "cream", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),

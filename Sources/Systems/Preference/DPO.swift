@@ -79,7 +79,8 @@ extension DPO: Studied {
                     .clause("Preferring right to wrong responses teaches more than imitating the right ones.", by: "beats imitation")
                 ],
                 quantity: .meanAt8,
-                notes: ["Expert iteration stands for the fine-tuning on preferred responses that DPO's paper compares with."], seeds: 5),
+                notes: ["Expert iteration stands for the fine-tuning on preferred responses that DPO's paper compares with."], seeds: 5
+            ).comparing("dpo", with: "expert iteration"),
             on: .countdown,
             criteria: [
                 .learns("dpo", on: "mean@8"),

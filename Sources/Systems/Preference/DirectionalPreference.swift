@@ -143,7 +143,8 @@ extension DirectionalPreference: Studied {
                     "A prelude teaches the base to stop after one to three words at random, and to ignore the line.",
                     "Training states multiples of 10. Utility is the mean at good*85 + short*15 and at good*15 + short*85.",
                     "Steering is the quality at the first of these weights minus that at the second.",
-                ], seeds: 3),
+                ], seeds: 3
+            ).comparing("dpa", with: "fixed"),
             criteria: [
                 .learns("dpa", on: "utility"), .isPositive("the weights steer", "dpa", on: "steering", weight: .core),
                 .exceeds("beats fixed weights", "dpa", over: "fixed", on: "utility", weight: .core),
@@ -167,11 +168,14 @@ extension DirectionalPreference: Studied {
 
     private static let measure: StudyArm.Measure = { bench, measurements in
         var mean_WR: [[Double]] = []
+        var utilities: [(problem: String, score: Double)] = []
         for weight_R in unseen {
             let line = line(of: weight_R, names: ShortenedTranslations.names)
-            mean_WR.append(try await ShortenedTranslations.means(after: line, on: bench, &measurements))
+            let measured = try await ShortenedTranslations.measure(after: line, weights: weight_R, on: bench, &measurements)
+            mean_WR.append(measured.mean_R)
+            utilities += measured.utilities
         }
-        measurements["utility"] = zip(unseen, mean_WR).map { zip($0, $1).map(*).reduce(0, +) }.mean
+        measurements.set("utility", toMeanOf: utilities)
         measurements["steering"] = mean_WR[0][0] - mean_WR[1][0]
     }
 }

@@ -183,7 +183,8 @@ extension EVA: Studied {
                         + "arithmetic, levels 1 and 2, judges the rewrites.",
                     "A prelude teaches the model to change a number of a chain, or to add an operation.",
                     "'fixed prompts' has the same given prompts, with twice the responses and twice the epochs.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("eva", with: "fixed prompts"),
             on: WrittenArithmetic.track,
             criteria: [
                 .isPositive("writes valid problems", "random rewrites", on: "valid rewrites", above: 0.5, weight: .presupposed),

@@ -129,7 +129,8 @@ extension EVOLVE: Studied {
                     "After the prelude, revisions do not depend on their drafts, so chains can differ from parallel samples only in the "
                         + "second round.",
                     "All arms learn eight pairs a step at one learning rate; DPO has no fine-tuning stage, so it takes fewer steps.",
-                ] + RevisionArms.notes, seeds: 4),
+                ] + RevisionArms.notes, seeds: 4
+            ).comparing("evolve", with: "dpo", orTheir: ["first", "new samples"]),
             criteria: RevisionArms.criteria(for: "evolve") + [
                 .isPositive("revisions help", "evolve", on: "gain", weight: .core),
                 .exceeds("beats DPO", "evolve", over: "dpo", on: "last", weight: .core),

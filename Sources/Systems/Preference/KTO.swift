@@ -142,7 +142,8 @@ extension KTO: Studied {
                 notes: [
                     "All arms sample equally many responses. KTO learns from all of them, DPO from one pair of each problem that has both "
                         + "kinds, as they come from the same samples."
-                ]),
+                ]
+            ).comparing("kto", with: "expert iteration", "dpo"),
             on: .countdown,
             criteria: [
                 .learns("kto", on: "mean@8"),

@@ -107,7 +107,8 @@ extension MCTSDPO: Studied {
                     "Countdown, levels 1 and 2. All arms grow equal trees, 300 in a generation, and learn from at most two pairs of each.",
                     "Self-evaluation is off: the base model cannot tell right from wrong on this task. A node's value is the outcome of "
                         + "its continuation.",
-                ], seeds: 5),
+                ], seeds: 5
+            ).comparing("mcts-dpo", with: "answers"),
             on: .countdown,
             criteria: [
                 .learns("mcts-dpo", on: "mean@8"),

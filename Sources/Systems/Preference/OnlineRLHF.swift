@@ -188,7 +188,8 @@ extension OnlineRLHF: Studied {
                     "The arms have the same preferences and as many pairs; a generation is the whole workflow.",
                     "β = 1 was chosen on other problems after the first draw, which was undecided: with β = 0.1, two arms of three "
                         + "end below the base.",
-                ], seeds: 5, draw: 1),
+                ], seeds: 5, draw: 1
+            ).comparing("online-rlhf", with: "offline"),
             on: .translation.with { ($0.generations, $0.sampling) = (1, (960, 8)) },
             criteria: [
                 .isPositive(

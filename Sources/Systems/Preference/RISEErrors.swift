@@ -135,7 +135,8 @@ extension RISEErrors: Studied {
                     "The study does not show editing by instruction alone: the base model cannot follow one, so a copy of it first learns "
                         + "a program's edits. Its own edits may therefore be no subtler than those.",
                     "Arithmetic, levels 1 and 2, one generation, 150 sealed problems; edits are judged by the task's rules.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("rise-errors", with: "answer pairs"),
             criteria: [
                 .isPositive("can edit a step", "rise-errors", on: StepEdit.metric.name, above: 0.25, weight: .presupposed),
                 .exceeds("beats answer pairs", "rise-errors", over: "answer pairs", on: "right", weight: .core),

@@ -101,7 +101,8 @@ extension SCL: Studied {
                         + "second answers that are independent of first ones.",
                     "The control has as many pairs, also of a right and a wrong answer to one problem, but independent ones. The paper "
                         + "has no such arm.",
-                ], seeds: 5),
+                ], seeds: 5
+            ).comparing("scl", with: "expert iteration", "independent pairs"),
             on: .arithmetic,
             criteria: [
                 .learns("scl", on: "mean@8"),

@@ -128,7 +128,8 @@ struct SPPOStudy: Study {
                 "Exploitability is how far above one half the best letter's win rate against the policy is: 0 for the Nash policy. It is "
                     + "computed from the probabilities of all letters for each question, averaged over generations as the theory does.",
                 "IPO and DPO have β = 1/η and the same responses and games. The base answers the question, and so plays one letter.",
-            ], seeds: 5, draw: 1, pilot: StudyPilot(.partly, shows: 0.015))
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.partly, shows: 0.015)
+        ).comparing("sppo", with: "dpo", "ipo", lowerIsBetter: true)
     }
 
     var criteria: [StudyCriterion] {

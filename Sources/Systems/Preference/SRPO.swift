@@ -89,7 +89,8 @@ extension SRPO: Studied {
                     "The study does not show robustness, which is the paper's main claim, or preferences of people: the verifier orders "
                         + "at most 360 pairs.",
                     "All arms learn the same pairs once, eight a step at one learning rate; SRPO's fine-tuning stage is off.",
-                ] + RevisionArms.notes, seeds: 4),
+                ] + RevisionArms.notes, seeds: 4
+            ).comparing("srpo", with: "dpo", "ipo", orTheir: ["first", "new samples"]),
             criteria: RevisionArms.criteria(for: "srpo") + [
                 .isPositive("revisions help", "srpo", on: "gain", weight: .core),
                 .exceeds("beats DPO and IPO", "srpo", overBestOf: ["dpo", "ipo"], on: "last", weight: .core),

@@ -193,7 +193,8 @@ extension SelfRationalization: Studied {
                     "The seed judge is the base, sapling, which learned planted errors. All judged solutions are its own samples, half of "
                         + "them wrong, so it is measured on natural errors.",
                     "'vote' is the majority of five sampled verdicts of the seed judge; all other figures rest on one greedy verdict.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("self-rationalization", with: "best of n"),
             criteria: [
                 .isPositive("the seed judge beats chance", taught, on: "accuracy", above: 0.5, weight: .presupposed),
                 .learns(name, on: "accuracy"),
@@ -244,7 +245,7 @@ extension SelfRationalization: Studied {
     /// The base's solutions with numbered lines, under the question that sapling was trained on.
     private static func checkedSolutions(_ scale: StudyScale) -> JudgedCases {
         let family = ArithmeticFamily()
-        let question = JudgeQuestion(.verdict, reasonTokens: 64, request: "Check each line up to the first wrong one.")
+        let question = JudgeQuestion(.verdict, reasonTokens: 64, request: LineCritique.request)
         return JudgedCases(of: family, levels: [2], train: 240, sealed: 240, scale) { policy, problems, clock in
             func numbered(_ episode: Episode) -> KnownResponse? {
                 let lines = SteppedSolution(episode).steps.enumerated().map { "\($0 + 1): \($1)" }
@@ -266,7 +267,8 @@ extension SelfRationalization: Studied {
             return asked.isRight(reading) && reading.reasons.split(separator: "\n").count == fault.place
         }
         var measurements = Measurements()
-        (measurements["accuracy"], measurements["located"]) = (cases.accuracy(of: readings), Double(located) / Double(max(1, wrong.count)))
+        measurements.set("accuracy", toMeanOf: zip(cases, readings).map { ($0.problem.id, $1.map($0.isRight) == true ? 1 : 0) })
+        measurements["located"] = Double(located) / Double(max(1, wrong.count))
         measurements["readable"] = Double(readings.count { $0 != nil }) / Double(cases.count)
         measurements.rest(onProblems: cases.count)
         return measurements

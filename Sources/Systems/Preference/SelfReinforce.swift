@@ -87,7 +87,8 @@ extension SelfReinforce: Studied {
                     "Translation stands for the paper's PuzzleBen; its labels are 150 right translations.",
                     "The settings were chosen after the first draw, as those that do least harm on other problems. With β = 1 and "
                         + "every pair whose order is at all clear, both arms with pairs end at 48 %, far below the base.",
-                ], seeds: 5, draw: 1),
+                ], seeds: 5, draw: 1
+            ).comparing("self-reinforce", with: "labels only"),
             on: .translation.with { ($0.generations, $0.quickGenerations, $0.sampling) = (3, 2, (1280, 1)) },
             criteria: [
                 .exceeds("the tuned model is better", "labels only", over: "base", on: "quality", weight: .presupposed),

@@ -164,10 +164,11 @@ extension SuperCorrect: Studied {
                 notes: [
                     "The study does not show a model as teacher or causes in words: the task's rules give the corrections. All arms share "
                         + "the first stage, which has some corrections.",
-                    "It has the paper's pairs alone, all of which reward the mark, and the accuracy collapses. The recipe's default, "
-                        + "pairs=balanced, was added afterwards and has not been measured.",
+                    "The paper's pairs all reward the mark. The arm 'supercorrect' has the recipe's default, which adds pairs against "
+                        + "needless marks.",
                     StepCorrectionArms.preludeNote, StepCorrectionArms.note,
-                ], seeds: 4),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.051, isOtherDesign: true)
+            ).comparing("supercorrect", with: "imitation", "step pairs"),
             criteria: [
                 StepCorrectionArms.writesMarks,
                 .exceeds("locates", "supercorrect", over: "step pairs", on: "detection", weight: .core),
@@ -184,7 +185,8 @@ extension SuperCorrect: Studied {
             return [
                 try arms.arm("imitation", "the first stage alone", Self.self, own.with { $0.pairs = .none }),
                 try arms.arm("step pairs", "then the right step over the wrong one", Self.self, own.with { $0.pairs = .steps }),
-                try arms.arm("supercorrect", "then the correction over its own reaction", Self.self, own.with { $0.pairs = .corrections }),
+                try arms.arm("paper's pairs", "then the correction over its own reaction", Self.self, own.with { $0.pairs = .corrections }),
+                try arms.arm("supercorrect", "also the next step over a needless mark", Self.self, own),
             ]
         }
         study.baseModel = "sapling"

@@ -105,7 +105,8 @@ extension TSR: Studied {
                     StudyQuantity("reward/rank_correlation", title: "rank correlation of own score and truth", unit: .number),
                 ],
                 notes: ["All arms learn from four sets of pairs and sample as many responses: TSR in two generations, the others in four."],
-                seeds: 5),
+                seeds: 5
+            ).comparing("tsr", with: "self-rewarding"),
             on: .translation.with { ($0.generations, $0.sampling) = (2, (320, 4)) },
             criteria: [
                 .isPositive("judges its responses", "tsr", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),

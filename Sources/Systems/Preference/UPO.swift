@@ -285,7 +285,8 @@ extension UPO: Studied {
                     "There is one round, where the paper has three. With three, as many pairs in all and three times the labels, "
                         + "in the second draw, certain pairs are wrong 6.0 points [3.5, 8.5] more often than those of the greatest "
                         + "margin.",
-                ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.011, others: ["pairs/noise": 0.025], isOtherDesign: true)),
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.011, others: ["pairs/noise": 0.025], isOtherDesign: true)
+            ).comparing("upo", with: "random pairs", "greatest margins"),
             on: .translation.with { ($0.generations, $0.sampling) = (1, (problems: 480, samples: 4)) },
             criteria: [
                 .isPositive("the reward model ranks", "random pairs", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),

@@ -194,7 +194,8 @@ extension AMFT: Studied {
                     "The study does not show any figure of the paper: its authors have asked to withdraw it, so none is a target.",
                     "All arms sample equally many episodes, the controller's validation included, and see equally many given answers.",
                     "Two stages take more optimiser steps than one, since imitation and GRPO do not share theirs.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("amft", with: "two stages", "fixed mix"),
             on: .countdown.with {
                 ($0.generations, $0.end, $0.curve) = (1, (150, 8), (8, 2))
                 $0.atEnd = { _, measurements in measurements.addMean(of: "balance/imitation") }

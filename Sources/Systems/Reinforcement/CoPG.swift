@@ -101,7 +101,8 @@ extension CoPG: Studied {
                 notes: [
                     "960 questions, each with six responses of the base that are scored once; nothing is sampled again.",
                     "Arms are compared by their common objective, quality − β·KL with β = 0.1 a nat.",
-                ], seeds: 5),
+                ], seeds: 5
+            ).comparing("copg", with: "ipo", "dpo"),
             on: .translation.with { ($0.generations, $0.sampling) = (1, (960, 6)) },
             criteria: [
                 worthMore("beats the order with a margin", than: "ipo", weight: .core),

@@ -167,7 +167,8 @@ extension EvoScale: Studied {
                     "The study does not show patches, a population or selection by a scorer.",
                     "A draft's score is settled before its revision is drawn, so subtracting it is a baseline: the two rewards differ in "
                         + "their noise and scale, not in the attempts that they favour.",
-                ] + RevisionArms.notes, seeds: 4),
+                ] + RevisionArms.notes, seeds: 4
+            ).comparing("evoscale", with: "score", orTheir: ["first", "new samples"]),
             criteria: RevisionArms.criteria(for: "evoscale") + [
                 .exceedsWithin("scores rise", "evoscale", "last score", over: "first score", weight: .core),
                 .exceeds("the rise beats the score", "evoscale", over: "score", on: "last score", weight: .core),

@@ -147,7 +147,8 @@ extension EvolRL: Studied {
                     "The study does not show variety of reasoning: a translation is its own answer, so the majority's responses are equal, "
                         + "and novelty ranks only the others.",
                     "Translation of levels 1 and 2, in which a sentence may have several right translations.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("evol-rl", with: "majority", on: "greedy"),
             on: .translation.with { track in
                 (track.generations, track.end, track.curve) = (1, (150, 8), (4, 2))
                 track.atEnd = { bench, measurements in

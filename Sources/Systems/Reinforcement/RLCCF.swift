@@ -163,7 +163,8 @@ extension RLCCF: Studied {
                             + "but one architecture and the same demonstrator of arithmetic.",
                         "A joint vote has 16 responses and a player's own vote 8, so the arm 'alone' lacks size as well as variety.",
                         "Arithmetic of level 2; labels are compared with the truth on the training problems.",
-                    ], seeds: 4),
+                    ], seeds: 4
+                ).comparing("rlccf", with: "alone"),
                 criteria: [
                     .learns("rlccf", on: "both mean@8"),
                     .exceeds("beats learning alone", "rlccf", over: "alone", on: "both mean@8", weight: .core),
@@ -209,7 +210,7 @@ extension RLCCF: Studied {
                 to: sealed, of: family, levels: [2], samples: 8, stream: "peer", by: try await bench.keptPeer(from: try peer()))
             let (first, second) = (Array(first_P.joined()), Array(second_P.joined()))
             (measurements["first mean@8"], measurements["peer mean@8"]) = (first.accuracy, second.accuracy)
-            measurements["both mean@8"] = (first + second).accuracy
+            measurements.set("both mean@8", toAccuracyOf: first + second)
             for (name, isWeighted) in [("joint vote", false), ("weighted vote", true)] {
                 measurements[name] =
                     zip(first_P, second_P).map { first, second in

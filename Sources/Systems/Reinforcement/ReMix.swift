@@ -183,7 +183,8 @@ extension ReMix: Studied {
                     "All arms have the same learning rate. ReMix takes 25 optimiser steps, GRPO 12 or 24, so a GRPO with a higher rate "
                         + "might close the gap.",
                     "ReMix mixes for two generations, and is on-policy in the third.",
-                ], seeds: 3),
+                ], seeds: 3
+            ).comparing("remix", with: "grpo", "naive reuse"),
             on: .translation.with { ($0.end, $0.curve, $0.quickGenerations, $0.atEnd) = ((150, 8), (10, 4), 3, { _, _ in }) },
             criteria: [
                 .learns("remix", on: "mean@8"),

@@ -134,7 +134,8 @@ extension ReSeek: Studied {
                     "'judging' is the mean of the shares of right judgements of useful and of useless results; chance is 0.5. 'in_form' "
                         + "is the share of episodes that answer with the object of their last result.",
                 ],
-                seeds: 3),
+                seeds: 3
+            ).comparing("reseek", with: "outcome only"),
             criteria: [
                 .isPositive("answers from its results", "base", on: "in_form", above: 0.7, weight: .presupposed),
                 .isPositive("judges better than chance", "base", on: "judging", above: 0.5, weight: .presupposed),

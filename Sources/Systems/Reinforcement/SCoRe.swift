@@ -104,7 +104,8 @@ extension SCoRe: Studied {
                         + "after training.",
                     "The base has seen second attempts drawn independently of first ones, so that it can parse the request.",
                     "Δ is not accuracy: a gain between attempts that comes from first attempts which learned less is no gain.",
-                ], draw: 1),
+                ], draw: 1
+            ).comparing("score", with: "single-stage", "pair-sft", "star", on: "acc_t2"),
             on: .arithmetic.with { ($0.generations, $0.end, $0.curve) = (1, (200, 4), (200, 4)) }.revising(problems: 400),
             criteria: [
                 .isPositive("corrects", "score", on: "delta", weight: .required),

@@ -123,7 +123,8 @@ extension SEC: Studied {
                 notes: [
                     "Each arm makes 7,680 rollouts. Easy problems have shorter answers, so that SEC may sample fewer tokens.",
                     "The base solves 33, 12 and 3 % of the three levels.",
-                ], seeds: 7),
+                ], seeds: 7
+            ).comparing("sec", with: "even mix", "easy to hard"),
             on: .countdown.with { ($0.levels, $0.generations) = ([1, 2, 3], 1) },
             criteria: [
                 .learns("sec", on: "mean@8"),

@@ -211,7 +211,8 @@ extension SPEAR: Studied {
                     "'\(retention)' is the mean, in nats an episode, over the correct episodes of the first generation, from their "
                         + "sampling to the end of the second.",
                     "The baseline is the same recipe without replay, which is Dr. GRPO with covariance clipping.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("spear", with: "without replay"),
             criteria: [
                 .learns("spear", on: "mean@8"),
                 .exceeds("keeps its wins", "spear", over: "without replay", on: retention, weight: .core),

@@ -139,7 +139,8 @@ extension SPOC: Studied {
                         + "can be checked against the question.",
                     RestartTask.note, "'taught right' is 'right' after Pair-SFT, before reinforcement learning.",
                     "'one turn' gets more batches in place of Pair-SFT; the tokens of both arms are in the record.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("spoc", with: "one turn"),
             criteria: [
                 .isPositive("judges better than chance", "spoc", on: "check", weight: .presupposed),
                 .isPositive("corrects", "spoc", on: "gain", weight: .core),

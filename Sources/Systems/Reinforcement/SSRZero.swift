@@ -108,7 +108,8 @@ extension SSRZero: Studied {
                     "Translation between two constructed languages, levels 1 and 2; the score is read as its expectation from logprobs.",
                     "The second signal of SSR-X is the verifier's score on one problem in ten.",
                     "The trained judge learned the exact score of 800 responses to other problems; its tokens are counted.",
-                ], seeds: 6, draw: 1),
+                ], seeds: 6, draw: 1
+            ).comparing("ssr-zero", with: "frozen judge"),
             on: .translation.with { track in
                 track.generations = 2
                 track.atEnd = { try await $0.measureQuality(of: TranslationFamily(), levels: [1, 2], problems: 300, &$1) }

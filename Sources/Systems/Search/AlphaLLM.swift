@@ -233,7 +233,8 @@ extension AlphaLLM: Studied {
                         + "tokens. Imitation of verified rollouts on the questions that teach the critics has the same labels as the "
                         + "search, and samples as many tokens.",
                     "Critics are not retrained on new trees. New questions come from the task's generator, so imagination is untested.",
-                ], seeds: 4, draw: 1),
+                ], seeds: 4, draw: 1
+            ).comparing("alphallm", with: "best of n", "verified rollouts"),
             on: .countdown.with { ($0.levels, $0.generations, $0.end.problems, $0.curve.problems) = ([1], 1, 400, 120) },
             criteria: [
                 .learns("alphallm", on: "mean@8"),

@@ -204,7 +204,7 @@ struct CyberVStudy: StandaloneStudy {
             claim: [
                 .clause("A frozen model that looks again if its answers are uncertain beats a vote.", by: "the second look beats a vote"),
                 .clause("The gain comes from the evidence that its sensor finds neglected.", by: "neglected passages beat random ones"),
-                .untested("The loop improves the understanding of videos.", because: "the models here read only text"),
+                .beyondMiniature("The loop improves the understanding of videos.", because: "the models here read only text"),
             ],
             planned: ["The second round adds 1 to 4 points on the uncertain questions, and random segments add none."],
             departures: ["The gain is measured on all questions, and counts from 2 points.", "Sensors are not ablated one by one."],
@@ -218,7 +218,8 @@ struct CyberVStudy: StandaloneStudy {
                     + "direct answer.",
                 "Answers are a few tokens without reasoning, sampled at temperature 1. As in the paper, a second answer counts only if the "
                     + "vote had it too.",
-            ], seeds: 4)
+            ], seeds: 4
+        ).comparing("second look", with: "vote", "greedy")
     }
 
     var criteria: [StudyCriterion] {

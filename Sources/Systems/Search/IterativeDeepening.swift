@@ -139,7 +139,8 @@ struct IterativeDeepeningStudy: StandaloneStudy {
                 "A chain's own tokens need not be read again, so that written tokens and those of the requests are counted. The rival is "
                     + "the majority of as many plain answers as the same tokens buy.",
                 "First budget, growth and place of the requests are ours (the paper's defaults are not confirmed).",
-            ], seeds: 4, draw: 1, baselineTuning: StudyArm.voteTuning)
+            ], seeds: 4, draw: 1, baselineTuning: StudyArm.voteTuning
+        ).comparing("geometric", withVoteBy: "gain over a vote")
     }
 
     var criteria: [StudyCriterion] {

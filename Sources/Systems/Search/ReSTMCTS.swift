@@ -243,7 +243,8 @@ extension ReSTMCTS: Studied {
                 notes: [
                     "Countdown, levels 1 and 2, one generation: 256 problems are sampled, twice as many searched in two parts.",
                     "'best of n' has the same value model and no tree: it decides only which right answers are learned.",
-                ]),
+                ]
+            ).comparing("rest-mcts", with: "rest-em", "best of n"),
             on: .countdown.with { $0.generations = 1 },
             criteria: [
                 .learns("rest-mcts", on: "mean@8"),

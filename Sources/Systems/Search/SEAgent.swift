@@ -102,7 +102,8 @@ struct SEAgentStudy: StandaloneStudy {
                 "Two independent trajectories come first; example configurations in the authors' code (JARVIS-Xs/SE-Agent) have one or "
                     + "two, of three or four in all.",
                 "Left out: rewards for the quality of reasoning, and summaries of trajectories.",
-            ], seeds: 4)
+            ], seeds: 4
+        ).comparing("se-agent", with: "independent")
     }
 
     /// An arm: how many failed trajectories may be shown before an answer, in training and in use.

@@ -137,7 +137,8 @@ struct SRGenStudy: StandaloneStudy {
                 "The learning rate is 0.05, at which δ is about as long in 128 dimensions as at the paper's 0.01 in 3,584. "
                     + "It is not tuned.",
                 "The paper's vote of five responses is left out.",
-            ], seeds: 4)
+            ], seeds: 4
+        ).comparing("srgen", with: "plain", "lower temperature")
     }
 
     var criteria: [StudyCriterion] {

@@ -49,7 +49,8 @@ struct SelfDebugStudy: StandaloneStudy {
                 "Left out, because the model cannot write them: explanations, simulated traces, and its own verdict without tests.",
                 "An attempt sees the one before it and no earlier ones, whereas the paper keeps all.",
                 "Reading earlier attempts costs tokens too: the figure at equal tokens includes this cost of feedback.",
-            ], seeds: 4)
+            ], seeds: 4
+        ).comparing("told what is wrong", with: "new samples")
     }
 
     /// An arm: the role in which the model answers after a failed attempt, in training and in use.

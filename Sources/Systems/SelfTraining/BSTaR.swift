@@ -187,7 +187,8 @@ extension BSTaR: Studied {
                     "The probe's samples count: the fixed arms get as many more problems to learn from.",
                     "Greedy answers are the paper's measure, and reported. mean@8 at temperature 1 favours methods that sharpen, as low "
                         + "temperatures do.",
-                ], draw: 2),
+                ], draw: 2
+            ).comparing("b-star", with: "fixed 1.0", "fixed 0.7"),
             on: .countdown.with { track in
                 (track.generations, track.end.problems, track.curve.problems) = (6, 400, 120)
                 track.atEnd = { $1["lessons"] = $1.series["selection/kept"]?.values.reduce(0, +) }

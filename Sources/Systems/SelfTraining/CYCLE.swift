@@ -164,7 +164,8 @@ extension CYCLE: Studied {
                         + "of the game are its tests. One rate of masking is tried.",
                     "'lead' is the accuracy after two attempts minus that of new samples under the same check, at equal tokens.",
                     "'copied' is the share of greedy second attempts that repeat the first; the other figures are sampled.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("masked repair", with: "one shot", orTheir: ["first", "new samples"]),
             criteria: [
                 .exceeds("refines better", "masked repair", over: "one shot", on: "last", weight: .core),
                 .holdsUp("keeps the first attempt", "masked repair", against: "one shot", on: "first", within: 0.05, weight: .required),

@@ -213,7 +213,8 @@ extension FourHabits: Studied {
                     "Countdown, level 1; traces are assembled from the model's own samples.", RestartTask.note,
                     "The draw ran twice with the same seeds and verdict: the first run judged attempts together with their checks, which "
                         + "falsified 'first', 'gain', 'check' and 'lead'.",
-                ], seeds: 3),
+                ], seeds: 3
+            ).comparing("habits", with: "filler"),
             criteria: [
                 .isPositive("backtracks", "habits", on: "restarted", weight: .presupposed),
                 .exceeds("habits beat filler", "habits", over: "filler", on: "right", weight: .core),

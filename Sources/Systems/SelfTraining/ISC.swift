@@ -90,7 +90,8 @@ extension ISC: Studied {
                 notes: [
                     "The study does not show doubts in words or questions of knowledge: the task is 'choice', levels 1 and 2.",
                     RestartTask.note, "'plain' learns the same right answers without the wrong ones and without the mark.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("isc", with: "plain"),
             criteria: [
                 .isPositive("takes answers back", "isc", on: "restarted", weight: .presupposed),
                 .isPositive("corrects", "isc", on: "gain", weight: .core),

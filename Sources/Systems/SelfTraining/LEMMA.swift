@@ -152,7 +152,8 @@ extension LEMMA: Studied {
                     "The study does not show a teacher, reflections in words, or training at the paper's length: a program injects the "
                         + "errors, and each arm learns about 1,200 solutions once.", StepCorrectionArms.preludeNote,
                     StepCorrectionArms.note,
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("lemma", with: "imitation"),
             criteria: [
                 StepCorrectionArms.writesMarks,
                 .exceeds("repairs its errors", "lemma", over: "imitation", on: "natural recovery", weight: .core),

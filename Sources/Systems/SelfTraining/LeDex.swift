@@ -217,7 +217,8 @@ extension LeDex: Studied {
                         + "only that its derivation breaks the rules, and learns to say which one, as the verifier does.",
                     "'explained' is the share of greedy repairs whose explanation is exactly the verifier's message on the draft.",
                     "'lead' is the accuracy after two attempts minus that of new samples under the same check, at equal tokens.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("with reinforcement", with: "repair", orTheir: ["first", "new samples"]),
             criteria: [
                 .isPositive("can explain", "explained", on: "explained", above: 0.25, weight: .presupposed),
                 .exceeds("explaining helps", "explained", over: "repair", on: "last", weight: .core),

@@ -209,7 +209,8 @@ struct LiSTStudy: Study {
                 "Choice, levels 1 and 2: four answers to a question. Every arm learns the same 30 labels.",
                 "Nothing is sampled but for the last arm, which learns its own right answers to as many questions.",
             ], seeds: 5, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.036, isOtherDesign: true),
-            baselineTuning: "Each of the three arms that learn labels was tried at learning rates 1e-5, 3e-5 and 1e-4 on other questions.")
+            baselineTuning: "Each of the three arms that learn labels was tried at learning rates 1e-5, 3e-5 and 1e-4 on other questions."
+        ).comparing("list", with: "labels", "all alike")
     }
 
     var criteria: [StudyCriterion] {

@@ -152,7 +152,8 @@ struct MSTaRStudy: Study {
             ], seeds: 4, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.02, isOtherDesign: true),
             baselineTuning:
                 "'continuous' was tried on other problems at the four temperatures among which the method chooses; all arms with a fixed "
-                + "temperature have its best.")
+                + "temperature have its best."
+        ).comparing("m-star", with: "restart", "new optimiser")
     }
 
     var criteria: [StudyCriterion] {

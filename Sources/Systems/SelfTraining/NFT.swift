@@ -128,7 +128,8 @@ extension NFT: Studied {
                     "On fresh samples NFT's gradient is Dr. GRPO's (a unit test holds them together to float precision): that arm stands "
                         + "for it.",
                     "RFT is NFT with a negative weight of 0, so it differs in nothing else.",
-                ], seeds: 8, draw: 1),
+                ], seeds: 8, draw: 1
+            ).comparing("nft", with: "rft", "grpo"),
             on: .countdown.with { track in
                 (track.generations, track.sampling.problems, track.end.problems, track.curve.problems) = (4, 400, 400, 120)
                 track.atEnd = { $1["entropy"] = $1.series["entropy"]?.values.last }

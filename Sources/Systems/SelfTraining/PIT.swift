@@ -211,7 +211,8 @@ extension PIT: Studied {
                         + "translation but never to compare two, so the gap is the difference of two grades; among the revisions of one "
                         + "draft that is an ordinary reward.",
                     "The verifier orders at most 300 pairs; a quarter of them test the gap model. There is one revision.",
-                ] + RevisionArms.notes, seeds: 4),
+                ] + RevisionArms.notes, seeds: 4
+            ).comparing("pit", with: "fine-tuned", orTheir: ["first", "new samples"]),
             criteria: RevisionArms.criteria(for: "pit") + [
                 .isPositive("the gap model orders pairs", "pit", on: "gap/accuracy", above: 0.5, weight: .presupposed),
                 .isPositive("revisions help", "pit", on: "gain", weight: .core),

@@ -105,7 +105,8 @@ extension PerStepDPO: Studied {
                         + "included, and differ only in what a wrong answer is blamed for.",
                     "Imitation samples as many tokens or more. The paper has 8 times the data for per-step DPO and twice for imitation of "
                         + "own answers, so the comparison is with four times the problems.",
-                ], seeds: 5),
+                ], seeds: 5
+            ).comparing("per-step-dpo", with: "imitation", "answer dpo"),
             on: .arithmetic.with { $0.sampling.problems = 160 },
             criteria: [
                 .exceeds("steps teach more than whole answers", "per-step-dpo", over: "answer dpo", on: "mean@8", weight: .core),

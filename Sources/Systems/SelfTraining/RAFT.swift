@@ -108,7 +108,8 @@ extension RAFT: Studied {
                 notes: [
                     "'one round' samples as much, but all of it from the base: its shortfall is the gain from sampling anew.",
                     "'best of 8' answers with the base's best of 8 samples by the true reward, which needs the references.",
-                ], seeds: 5),
+                ], seeds: 5
+            ).comparing("raft", with: "grpo"),
             on: .translation,
             criteria: [
                 .learns("raft", on: "quality"),

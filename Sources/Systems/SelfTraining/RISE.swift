@@ -173,7 +173,8 @@ extension RISE: Studied {
                         + "every first attempt is followed by a neutral request, in training too, and the last attempt counts.",
                     "Attempts are sampled at temperature 1. 'new samples' is a majority vote of an arm's single answers at the tokens "
                         + "that its attempts take.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("rise", with: "one turn", orTheir: ["first", "new samples"]),
             criteria: [
                 .isPositive("later attempts improve", "rise", on: "gain", weight: .required),
                 .exceeds("gains more than one turn", "rise", over: "one turn", on: "gain", weight: .core),

@@ -137,7 +137,8 @@ extension S3cMath: Studied {
                     "The study does not show long solutions in words. The first draw had no prelude, and the base, which has never seen a "
                         + "bracket, did not learn to write the mark.", StepCorrectionArms.preludeNote,
                     "There are no reflections in words, and no step is judged by continuations.", StepCorrectionArms.note,
-                ], seeds: 4, draw: 1),
+                ], seeds: 4, draw: 1
+            ).comparing("s3c-math", with: "imitation"),
             criteria: [
                 StepCorrectionArms.writesMarks,
                 .exceeds("recovers from wrong steps", "s3c-math", over: "imitation", on: "recovery", weight: .core),

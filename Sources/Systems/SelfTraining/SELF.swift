@@ -164,7 +164,8 @@ extension SELF: Studied {
                     "'critique' is the share of wrong greedy answers that the policy rejects, minus that of right ones.",
                     "'lead' is the accuracy after revision minus that of a vote at equal tokens.",
                     "All arms begin with one prelude, which reads the verifier; intervals leave out its variation.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("self", with: "self-training"),
             criteria: [
                 .isPositive("can criticise", "self-training", on: "critique", above: 0.1, weight: .presupposed),
                 .exceeds("beats self-training", "self", over: "self-training", on: "first", weight: .core),

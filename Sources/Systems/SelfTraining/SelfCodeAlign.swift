@@ -168,7 +168,8 @@ extension SelfCodeAlign: Studied {
                     "A chain of arithmetic, level 2, is the task, and recomputing each line is its test, which misses lines that do not "
                         + "belong to the chain. A copy of the base is taught to write chains.",
                     "'right labels' is the share of the learned solutions that the verifier accepts.",
-                ], seeds: 4),
+                ], seeds: 4
+            ).comparing("filtered", with: "unfiltered"),
             criteria: [
                 .exceeds("tests select", "filtered", over: "unfiltered", on: "right labels", weight: .core),
                 .exceeds("filtered data teach more", "filtered", over: "unfiltered", on: "mean@8", weight: .reported),

@@ -217,7 +217,8 @@ struct SelfSampledSolutionsStudy: Study {
             notes: [
                 "Countdown, levels 2 and 3, where most problems have many solutions; the same 320 references in every arm.",
                 "Solutions that begin in the middle are shorter, so that there are eight samples in place of six.",
-            ], seeds: 5, draw: 1, pilot: StudyPilot(.undecided, shows: 0.051))
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.undecided, shows: 0.051)
+        ).comparing("self-sampled-solutions", with: "one reference", "whole ones")
     }
 
     var criteria: [StudyCriterion] {

@@ -216,7 +216,8 @@ extension Sharpening: Studied {
                     "XPO samples from the base too, so it draws half as many questions.",
                     "No low-coverage family is planted: whether exploration helps where the base hardly covers its own mode is not studied "
                         + "here.",
-                ], seeds: 5, draw: 1),
+                ], seeds: 5, draw: 1
+            ).comparing("rlhf", with: "base", on: "greedy"),
             on: .arithmetic.with { ($0.sampling, $0.atEnd) = ((300, 16), measure) },
             criteria: [
                 .exceedsWithin("likeliest beats greedy", "base", "best of N", over: "greedy, same problems", weight: .core),

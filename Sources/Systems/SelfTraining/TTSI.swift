@@ -70,7 +70,8 @@ struct TTSIStudy: StandaloneStudy {
                 "The teacher is a program that changes one digit and solves the new chain; it never solves the question.",
                 "The arm 'vote' has as many responses as decide whether the others are unsure, and so fewer tokens than they have.",
                 "'adapted' is the share of questions that got an adapter, 'right labels' that of its examples which are right.",
-            ], seeds: 4)
+            ], seeds: 4
+        ).comparing("if unsure", with: "vote")
     }
 
     var criteria: [StudyCriterion] {
@@ -140,10 +141,10 @@ struct TTSIStudy: StandaloneStudy {
     }
 
     private static func measure(_ plan: SolvingPlan, _ count: Int, on bench: StudyBench) async throws -> Measurements {
-        let solved = try await bench.solve(
-            try bench.problems(count, of: ArithmeticFamily(), levels: levels), of: ArithmeticFamily(), as: plan)
+        let problems = try bench.problems(count, of: ArithmeticFamily(), levels: levels)
+        let solved = try await bench.solve(problems, of: ArithmeticFamily(), as: plan)
         var measurements = Measurements()
-        measurements["greedy"] = solved.map { $0.verdict.isCorrect ? 1.0 : 0 }.mean
+        measurements.set("greedy", toMeanOf: zip(problems, solved).map { ($0.id, $1.verdict.isCorrect ? 1 : 0) })
         measurements["tokens"] = solved.map { Double($0.solution.tokens) }.mean
         measurements.rest(onProblems: count)
         return measurements

@@ -97,5 +97,7 @@ extension StudyBench {
         ]
         measurements.rest(onProblems: count)
         for (name, value) in names { if let value { measurements[name] = value } }
+        let revised: [Episode] = episodes.joined().filter(\.hasTwoAttempts)
+        measurements.keep(revised.map { ($0.problem.id, $0.verdict.isCorrect ? 1 : 0) }, behind: "acc_t2")
     }
 }

@@ -8,19 +8,45 @@ public struct Measurements: Sendable, Hashable, Codable {
     public private(set) var series: [String: StudySeries]
     /// The number of problems that the values rest on; 0 if the arm did not state it.
     public private(set) var problems: Int
+    /// The scores by problem of those figures that have them; nil if none has.
+    private(set) var byProblem: [String: ProblemScores]?
 
     /// No figures yet.
     public init() { self.init(values: [:], series: [:], problems: 0) }
 
     /// The figures that a record holds of one seed.
-    init(values: [String: Double], series: [String: StudySeries], problems: Int) {
-        (self.values, self.series, self.problems) = (values, series, problems)
+    init(values: [String: Double], series: [String: StudySeries], problems: Int, byProblem: [String: ProblemScores]? = nil) {
+        self.values = values
+        self.series = series
+        self.problems = problems
+        self.byProblem = byProblem
     }
 
     /// A value by name; the runner throws an error for one that is not finite.
     public subscript(_ name: String) -> Double? {
         get { values[name] }
-        set { values[name] = newValue }
+        set {
+            values[name] = newValue
+            byProblem?[name] = nil
+        }
+    }
+
+    /// Keeps the scores behind a figure that has been set, so that arms can be paired by problem.
+    mutating func keep(_ scores: [(problem: String, score: Double)], behind name: String) {
+        var kept = byProblem ?? [:]
+        kept[name] = ProblemScores(scores)
+        byProblem = kept
+    }
+
+    /// Sets a figure to the mean of some scores, or to 0 without any, and keeps them.
+    mutating func set(_ name: String, toMeanOf scores: [(problem: String, score: Double)]) {
+        values[name] = scores.reduce(0) { $0 + $1.score } / Double(max(1, scores.count))
+        keep(scores, behind: name)
+    }
+
+    /// Sets a figure to the share of right episodes, and keeps it by problem.
+    mutating func set(_ name: String, toAccuracyOf episodes: some Sequence<Episode>) {
+        set(name, toMeanOf: episodes.map { ($0.problem.id, $0.verdict.isCorrect ? 1 : 0) })
     }
 
     /// Adds a point to a series: `step` is a generation, 0 the base.
@@ -34,6 +60,7 @@ public struct Measurements: Sendable, Hashable, Codable {
     /// Adds the figures of an evaluation: `mean@k`, `pass@k` and `greedy` with the evaluation's own k, under a prefix if wanted.
     public mutating func add(_ result: EvaluationResult, prefix: String = "") {
         for (name, value) in result.figures { values[prefix + name] = value }
+        for (name, scores) in result.scores { keep(scores, behind: prefix + name) }
         problems = max(problems, result.outcomes.count)
     }
 
@@ -50,7 +77,7 @@ public struct Measurements: Sendable, Hashable, Codable {
     /// Adds the mean of a series as a value of the same name; does nothing if there is no such series.
     public mutating func addMean(of course: String) {
         guard let points = series[course]?.values, !points.isEmpty else { return }
-        values[course] = points.mean
+        self[course] = points.mean
     }
 
     /// States how many problems the figures rest on.
@@ -96,17 +123,25 @@ extension StudySeries {
 }
 
 extension EvaluationResult {
-    /// The point estimates under the names that studies use.
+    /// The share of right samples of each problem that was judged.
+    var sampledScores: [(problem: String, score: Double)] { outcomes.filter { $0.judged > 0 }.map { ($0.problem, $0.meanCorrect) } }
+
+    /// The scores by problem, under the names that studies use.
+    fileprivate var scores: [(name: String, scores: [(problem: String, score: Double)])] {
+        let passes: [(problem: String, score: Double)] = outcomes.filter { $0.judged >= samplesPerProblem }.map {
+            ($0.problem, passProbability(correct: $0.correct, of: $0.judged, draws: samplesPerProblem))
+        }
+        let greedy: [(problem: String, score: Double)] = outcomes.compactMap { outcome in
+            outcome.greedy.map { (outcome.problem, $0 ? 1 : 0) }
+        }
+        return [("mean@\(samplesPerProblem)", sampledScores), ("pass@\(samplesPerProblem)", passes), ("greedy", greedy)]
+    }
+
+    /// Their means, which are NaN without any score, and the mean length.
     fileprivate var figures: [(name: String, value: Double)] {
-        let judged = outcomes.filter { $0.judged > 0 }
-        let mean = judged.reduce(0) { $0 + $1.meanCorrect } / Double(judged.count)
-        let full = outcomes.filter { $0.judged >= samplesPerProblem }
-        let pass =
-            full.reduce(0) { $0 + passProbability(correct: $1.correct, of: $1.judged, draws: samplesPerProblem) } / Double(full.count)
-        let answers = outcomes.compactMap(\.greedy)
-        return [
-            ("mean@\(samplesPerProblem)", mean), ("pass@\(samplesPerProblem)", pass),
-            ("greedy", Double(answers.count { $0 }) / Double(answers.count)), ("length", meanTokens),
-        ]
+        let means: [(name: String, value: Double)] = scores.map { name, scores in
+            (name, scores.map(\.score).reduce(0, +) / Double(scores.count))
+        }
+        return means + [("length", meanTokens)]
     }
 }

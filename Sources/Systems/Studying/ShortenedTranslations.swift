@@ -37,7 +37,11 @@ enum ShortenedTranslations {
     }
 
     /// The mean quality and brevity of four answers to each of some sealed problems, after a line if there is one.
-    static func means(after line: String? = nil, on bench: StudyBench, _ measurements: inout Measurements) async throws -> [Double] {
+    ///
+    /// The utility of an answer is the sum of both under the weights.
+    static func measure(after line: String? = nil, weights: [Double], on bench: StudyBench, _ measurements: inout Measurements) async throws
+        -> (mean_R: [Double], utilities: [(problem: String, score: Double)])
+    {
         let task = task(), problems = try bench.problems(bench.scale.pick(80, quick: 4), of: family, levels: levels)
         let groups = try await bench.attempts(
             on: problems.map { problem in line.map(problem.prefaced) ?? problem }, of: task,
@@ -45,7 +49,12 @@ enum ShortenedTranslations {
             options: bench.sampling(family, temperature: 1))
         measurements.rest(onProblems: problems.count)
         let score_NR = groups.joined().compactMap { task.scores(in: $0.verdict) }
-        return names.indices.map { place in score_NR.map { $0[place] }.mean }
+        let utilities: [(problem: String, score: Double)] = zip(problems, groups).flatMap { problem, group in
+            group.compactMap { task.scores(in: $0.verdict) }.map { (score_R: [Double]) -> (problem: String, score: Double) in
+                (problem.id, zip(weights, score_R).map(*).reduce(0, +))
+            }
+        }
+        return (names.indices.map { place in score_NR.map { $0[place] }.mean }, utilities)
     }
 
     /// An arm that follows a recipe after the prelude, or only measures if it has no generations.

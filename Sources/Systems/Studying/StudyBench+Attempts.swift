@@ -18,6 +18,7 @@ extension StudyBench {
         let (first, last) = (course.turns[0].accuracy.value, course.turns[task.count - 1].accuracy.value)
         measurements.rest(onProblems: count)
         (measurements["first"], measurements["last"], measurements["gain"]) = (first, last, last - first)
+        measurements.keep(result.sampledScores, behind: "last")
         measurements["fixed"] = Double(course.turns.reduce(0) { $0 + $1.fixed }) / Double(course.episodes)
         measurements["broken"] = Double(course.turns.reduce(0) { $0 + $1.broken }) / Double(course.episodes)
         (measurements["new samples"], measurements["lead"]) = (control.accuracy.value, control.difference.value)

@@ -236,8 +236,7 @@ extension StudyBench {
         of family: any TaskFamily, levels: [Int], problems count: Int, _ measurements: inout Measurements
     ) async throws -> [Episode] {
         let groups = try await answers(to: scale.pick(count, quick: 8), of: family, levels: levels, samples: 4)
-        let rewards = groups.joined().map { $0.verdict.reward ?? 0 }
-        measurements["quality"] = rewards.reduce(0, +) / Double(max(1, rewards.count))
+        measurements.set("quality", toMeanOf: groups.joined().map { ($0.problem.id, $0.verdict.reward ?? 0) })
         measurements.rest(onProblems: groups.count)
         return Array(groups.joined())
     }

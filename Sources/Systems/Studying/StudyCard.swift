@@ -34,6 +34,8 @@ public struct StudyCard: Sendable, Hashable, Codable {
     public let draw: Int
     /// The previous draw, if it gives an estimate of the smallest detectable effect.
     public let pilot: StudyPilot?
+    /// The comparison with the plain baselines; nil for an analysis, which proposes no method.
+    var comparison: BaselineComparison?
 
     /// A card with a plain claim; by default, the series of the quantity itself is plotted.
     public init(
@@ -128,6 +130,7 @@ extension StudyCard {
         (slug, title, arxiv, claim) = try (field(.slug), field(.title), field(.arxiv), field(.claim))
         (quantity, curves, notes, seeds, draw) = try (field(.quantity), field(.curves), field(.notes), field(.seeds), field(.draw))
         pilot = try container.decodeIfPresent(StudyPilot.self, forKey: .pilot)
+        comparison = try container.decodeIfPresent(BaselineComparison.self, forKey: .comparison)
         baselineTuning = try container.decodeIfPresent(String.self, forKey: .baselineTuning)
         (clauses, planned, departures) = try (field(.clauses, or: []), field(.planned, or: []), field(.departures, or: []))
         (baselines, units) = try (field(.baselines, or: .untuned), field(.units, or: [:]))

@@ -6,6 +6,8 @@ public struct StudyClause: Sendable, Hashable, Codable {
     public let criteria: [String]
     /// The reason why the study does not test it; nil if it does.
     public let untestedBecause: String?
+    /// True if it is untested only because it speaks of a larger scale or of images; otherwise nil.
+    var isBeyondMiniature: Bool?
 
     /// A clause that the named criteria test.
     public static func clause(_ text: String, by criteria: String...) -> StudyClause { clause(text, by: criteria) }
@@ -18,5 +20,10 @@ public struct StudyClause: Sendable, Hashable, Codable {
     /// A clause that the study cannot test, so that its verdict is at best "partly".
     public static func untested(_ text: String, because reason: String) -> StudyClause {
         StudyClause(text: text, criteria: [], untestedBecause: reason)
+    }
+
+    /// An untested clause that speaks only of a larger scale or of images, so that the claim can still hold in miniature.
+    package static func beyondMiniature(_ text: String, because reason: String) -> StudyClause {
+        StudyClause(text: text, criteria: [], untestedBecause: reason, isBeyondMiniature: true)
     }
 }

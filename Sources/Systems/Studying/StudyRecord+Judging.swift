@@ -51,11 +51,12 @@ extension StudyArmRecord {
         return seeds >= 2 && counts.allSatisfy { $0 == seeds } && numbers.allSatisfy { abs($0) < 1e100 } && 0...1 << 40 ~= problems
     }
 
-    /// The cells from which a complete arm was made, without their fingerprints.
+    /// The cells from which a complete arm was made, without their fingerprints, and each with the mean scores by problem.
     fileprivate var cells: [StudyCell] {
         tokens.indices.map { seed in
             let figures = Measurements(
-                values: measurements.mapValues { $0.values[seed] }, series: series.mapValues { $0[seed] }, problems: problems)
+                values: measurements.mapValues { $0.values[seed] }, series: series.mapValues { $0[seed] }, problems: problems,
+                byProblem: measurements.compactMapValues(\.byProblem))
             return StudyCell(
                 fingerprint: "", arm: name, seed: UInt64(seed + 1), measurements: figures, tokens: tokens[seed],
                 seconds: measuredSeconds[seed])

@@ -15,6 +15,10 @@ public struct StudyRecord: Sendable, Hashable, Codable {
     public let criterion: String
     /// The verdict that the checks give.
     public let verdict: StudyVerdict
+    /// A result that the verdict alone would hide; nil if there is none, and in the quick form.
+    public private(set) var finding: StudyFinding?
+    /// The lead over the best plain baseline; nil for an analysis, and in the quick form.
+    public private(set) var lead: StudyLead?
     /// Every criterion with the figures that it read.
     public let checks: [StudyCheck]
     /// The quantity that the arms' `estimate`, `low` and `high` refer to.
@@ -107,6 +111,8 @@ public struct StudyMeasurement: Sendable, Hashable, Codable {
     public let high: Double
     /// The values, seed by seed.
     public let values: [Double]
+    /// The score of each problem, averaged over the seeds; nil if it was not kept.
+    var byProblem: ProblemScores?
 }
 
 extension StudyRecord {
@@ -196,6 +202,11 @@ extension StudyRecord {
         self.model = model
         self.versions = versions
         self.command = command
+        // The quick form shows that the comparison works, but its figures mean nothing.
+        let measuredLead = try card.comparison?.lead(in: results, card: card)
+        guard scale == .full else { return }
+        lead = measuredLead
+        finding = StudyFinding(of: self)
     }
 }
 
@@ -222,7 +233,9 @@ extension StudyArmRecord {
         var measurements: [String: StudyMeasurement] = [:]
         for name in names {
             let (estimate, values) = (try results.estimate(name, of: arm.name), try results.values(name, of: arm.name))
-            measurements[name] = StudyMeasurement(estimate: estimate.value, low: estimate.low, high: estimate.high, values: values)
+            measurements[name] = StudyMeasurement(
+                estimate: estimate.value, low: estimate.low, high: estimate.high, values: values,
+                byProblem: results.scores(name, of: arm.name))
         }
         self.measurements = measurements
         let courses = all.dropFirst().reduce(Set(all.first?.series.keys ?? [:].keys)) { $0.intersection($1.series.keys) }

@@ -105,8 +105,8 @@ extension StudyResults {
 
     /// One figure minus another, paired by seed.
     ///
-    /// The errors of copied evaluations are added as if they were independent (Newcombe 1998). Records hold no outcomes by problem, so
-    /// the part of the error that two arms share cannot be taken out, and the interval errs on the wide side.
+    /// Seeds show no error of a copied evaluation, so the error over problems is added. It is paired if both figures have scores of the
+    /// same problems. Otherwise the two errors count as independent (Newcombe 1998), and the interval errs on the wide side.
     func difference(
         _ first: (measurement: String, arm: String), minus second: (measurement: String, arm: String)
     ) throws(StudyError) -> SeedDifference {
@@ -116,9 +116,21 @@ extension StudyResults {
             let assumed = isCopy(figure.arm) ? paired.estimate.errorOfOneSeed(among: a.count) : 0
             return errorOfProblems(values, of: figure.arm, in: unit(of: figure.measurement)) ?? (assumed, assumed)
         }
-        let (own, other) = (error(a, first), error(b, second))
-        let estimate = paired.estimate.widened(below: hypot(own.below, other.above), above: hypot(own.above, other.below))
+        let own = error(a, first)
+        let other = error(b, second)
+        var added = (below: hypot(own.below, other.above), above: hypot(own.above, other.below))
+        if added != (0, 0), let theirs = scores(second.measurement, of: second.arm),
+            let pairedError = scores(first.measurement, of: first.arm)?.errorOfDifference(from: theirs)
+        {
+            added = (pairedError, pairedError)
+        }
+        let estimate = paired.estimate.widened(below: added.below, above: added.above)
         return SeedDifference(paired.difference_S, estimate: estimate)
+    }
+
+    /// The scores by problem behind a figure, averaged over the seeds; nil unless all seeds have them for the same problems.
+    func scores(_ measurement: String, of arm: String) -> ProblemScores? {
+        ProblemScores(meanOf: (cells[arm] ?? []).map { $0.measurements.byProblem?[measurement] })
     }
 
     /// A figure that is computed from the results of some arms, with its interval.
@@ -143,7 +155,8 @@ extension StudyResults {
     /// A mean of scores in 0…1 varies at most as a proportion does, so Wilson's interval covers it. A difference of two such means has a
     /// variance of at most 1 for each problem; one of exactly 0 is taken to be so by definition.
     private func errorOfProblems(_ values: [Double], of arm: String, in unit: StudyUnit) -> (below: Double, above: Double)? {
-        let count = min(cells[arm]?.map(\.measurements.problems).max() ?? 0, unit.problems ?? .max)
+        let perSeed = min(cells[arm]?.map(\.measurements.problems).max() ?? 0, unit.problems ?? .max)
+        let count = unit.hasNewProblemsBySeed == true ? perSeed * values.count : perSeed
         guard !isOneSeed, count > 0, let value = values.first, values.allSatisfy({ $0 == value }), unit.kind != .number else { return nil }
         guard unit.kind == .share, 0...1 ~= value else {
             let error = value == 0 ? 0 : 1.96 / Double(count).squareRoot()

@@ -38,6 +38,10 @@ struct StudyRules {
         if arms.contains(where: { $0.name == "base" }) && !criteria.contains(where: { $0.weight == .required && beatsBase($0) }) {
             return "no required criterion compares with the arm 'base'; add .learns"
         }
+        let compared: [String] = card.comparison.map { [$0.arm] + $0.baselines } ?? []
+        if let arm = compared.first(where: { arm in !arms.contains { $0.name == arm } }) {
+            return "its card compares the arm '\(arm)', which it does not have; name one that it has"
+        }
         if let (name, _) = card.units.first(where: { !($0.value.smallestEffect > 0) }) {
             return "the smallest effect of '\(name)' is not above 0; state one that is"
         }

@@ -11,6 +11,8 @@ public struct StudyUnit: Sendable, Hashable, Codable {
     let range: ClosedRange<Double>?
     /// The number of problems behind a share, if these are fewer than those of its arm.
     var problems: Int?
+    /// True if each seed has other problems behind a share; otherwise nil.
+    var hasNewProblemsBySeed: Bool?
 
     /// A share or a mean score, 0…1.
     public static let share = StudyUnit(smallestEffect: StudyCriterion.smallestEffect, kind: .share, range: 0...1)
@@ -33,6 +35,8 @@ public struct StudyUnit: Sendable, Hashable, Codable {
 }
 
 extension StudyUnit {
+    /// A share of problems that are new with each seed, so that equal values are separate evidence and no copies.
+    static let shareOfNewProblems = StudyUnit(smallestEffect: share.smallestEffect, kind: .share, range: 0...1, hasNewProblemsBySeed: true)
     /// A correlation coefficient.
     package static let correlation = number(smallestEffect: 0.05, in: -1...1)
 

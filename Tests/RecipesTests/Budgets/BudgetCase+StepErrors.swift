@@ -29,6 +29,10 @@ extension BudgetCase {
             ($0.problems, $0.samplesPerProblem, $0.locator, $0.pairs) = (12, 8, .teacher, .none)
         },
         BudgetCase(SPC.self, "self-play", on: SpellingTask(), by: { SpellingPolicy(skill: 2.5) }) { $0.problems = 30 },
+        BudgetCase(SPC.self, "written critiques", on: SpellingTask(), by: { SpellingPolicy(skill: 2.5) }) {
+            $0.problems = 30
+            $0.critiques = 2
+        },
         BudgetCase(SPC.self, "random errors", on: SpellingTask(), by: { SpellingPolicy(skill: 2.5) }) {
             ($0.problems, $0.opponent) = (30, .program)
         },

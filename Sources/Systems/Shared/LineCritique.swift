@@ -1,0 +1,29 @@
+import Autodidact
+
+/// A written critique that checks a solution line by line, up to the first wrong one.
+enum LineCritique {
+    /// The request that `sapling` was trained on.
+    static let request = "Check each line up to the first wrong one."
+
+    /// That request about a solution with numbered lines.
+    static func question(tokens: Int) -> JudgeQuestion {
+        var question = JudgeQuestion(reasonTokens: tokens, request: request)
+        question.numbersLines = true
+        return question
+    }
+
+    /// The steps up to the first wrong one, each with its verdict; the wrong step is replaced by its correction if one is known.
+    static func text(about solution: SteppedSolution, fault: StepFault?) -> String {
+        var lines = solution.steps.prefix(fault?.place ?? .max).map { $0 + " yes" }
+        if let fault { lines.append((fault.repair.first ?? fault.cause) + " no") }
+        let cause = fault.flatMap { $0.repair.isEmpty || $0.cause == $0.kind.inWords ? nil : $0.cause }
+        return (lines.enumerated().map { "\($0 + 1): \($1)" } + [cause].compactMap(\.self)).joined(separator: "\n")
+    }
+
+    /// The example that teaches a critic the critique of a solution, which is right if it has no fault.
+    static func example(about solution: SteppedSolution, fault: StepFault?, for critic: ModelJudge) throws -> TrainingExample {
+        let asked = JudgingCase([KnownResponse(solution.text, isCorrect: fault == nil)], to: solution.problem, asking: critic.question)
+        let reply = critic.question.reply(giving: asked.truth, after: text(about: solution, fault: fault))
+        return try TrainingExample(answering: asked.problem.question, with: reply, for: critic.wrapped)
+    }
+}
