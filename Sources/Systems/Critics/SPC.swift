@@ -341,6 +341,8 @@ extension SPC: Studied {
                         + "continuations. Both critics write a check of each line, as sapling was trained to, and are reinforced.",
                     "Arithmetic, level 1. The critics judge the first wrong step of the base model's responses to 200 sealed problems, "
                         + "and the right step in its place. A critique without a verdict counts as an approval.",
+                    "Both critics end near the ceiling, which leaves little room for a difference. The check 'learns' does not tell the "
+                        + "gain of reinforcement from that of the cold start.",
                 ], seeds: 3, draw: 1, pilot: StudyPilot(.outOfReach, shows: 0.022, isOtherDesign: true)
             ).comparing("spc", with: "random errors", orTheir: ["untrained accuracy"]),
             criteria: [

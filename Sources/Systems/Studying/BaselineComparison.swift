@@ -45,7 +45,7 @@ extension StudyCard {
     /// - Parameters:
     ///   - measurement: The figure that is compared; nil for the card's quantity.
     ///   - alternatives: The figures of other ways to use a baseline, of which the best counts.
-    package func comparing(
+    public func comparing(
         _ arm: String, with baseline: String, _ others: String..., on measurement: String? = nil, orTheir alternatives: [String] = [],
         lowerIsBetter: Bool = false
     ) -> StudyCard {
