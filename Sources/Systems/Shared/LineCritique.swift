@@ -5,7 +5,7 @@ enum LineCritique {
     /// The request that `sapling` was trained on.
     static let request = "Check each line up to the first wrong one."
 
-    /// That request about a solution with numbered lines.
+    /// The question that shows a critic a solution with numbered lines, and asks it to check them.
     static func question(tokens: Int) -> JudgeQuestion {
         var question = JudgeQuestion(reasonTokens: tokens, request: request)
         question.numbersLines = true

@@ -137,7 +137,7 @@ extension EvaluationResult {
         return [("mean@\(samplesPerProblem)", sampledScores), ("pass@\(samplesPerProblem)", passes), ("greedy", greedy)]
     }
 
-    /// Their means, which are NaN without any score, and the mean length.
+    /// The mean of each kind of score, which is NaN without any, and the mean length.
     fileprivate var figures: [(name: String, value: Double)] {
         let means: [(name: String, value: Double)] = scores.map { name, scores in
             (name, scores.map(\.score).reduce(0, +) / Double(scores.count))

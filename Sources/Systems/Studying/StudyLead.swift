@@ -28,7 +28,7 @@ extension StudyLead {
     /// Whether the interval lies above 0, and the estimate reaches the smallest effect.
     package var wins: Bool { low > 0 && estimate >= smallestEffect }
 
-    /// The same for the baseline.
+    /// Whether the interval lies below 0, and the loss reaches the smallest effect.
     package var loses: Bool { high < 0 && -estimate >= smallestEffect }
 
     /// The lead with its interval, for shares in points: `+3.1 [1.2, 5.0]`.
