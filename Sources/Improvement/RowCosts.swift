@@ -19,6 +19,11 @@ struct RowCosts: Sendable, Hashable {
     let tokens: Double
     /// The run of an SQL query that a search tries; 0 for other jobs.
     var query = 0.0
+    /// The length of the prefix that all rows share, such as a schema or an agent's tools.
+    var sharedTokens = 0
+
+    /// One optimiser step on a batch, which computes the shared prefix once.
+    func step(rows: Int) -> Double { training * (Double(rows) + Double(sharedTokens) / max(1, tokens)) }
 
     /// The costs if a forward pass over a row takes `seconds`, and rows have these mean lengths without their shared prefix.
     init(forward seconds: Double, promptTokens: Double, responseTokens: Double, limit: Int, space: ResponseSpace) {
@@ -55,7 +60,9 @@ struct RowCosts: Sendable, Hashable {
                     + failed[0].verdict.feedback)
         }
         var played: [[Turn]] = []
-        for problem in all.lazy.filter({ !task.knownTurns(for: $0).isEmpty }).prefix(4) {
+        let recorded = all.filter { !task.knownTurns(for: $0).isEmpty }
+        let lengths: [Int] = recorded.map { task.knownTurns(for: $0).joined().count }
+        for problem in Self.typicalIndices(of: lengths).map({ recorded[$0] }) {
             let start = try await InteractionState(starting: problem, environment: task.environment(for: problem), policy: policy)
             played.append(try await start.after(replaying: task.knownTurns(for: problem), by: policy).turns)
         }
@@ -110,6 +117,14 @@ struct RowCosts: Sendable, Hashable {
         let responses = Double(all.reduce(0) { $0 + $1.targets.count }) / Double(all.count), whole = tokens(all) / Double(all.count)
         self.init(
             forward: perToken * whole, promptTokens: whole - responses, responseTokens: responses, limit: limit, space: space)
+        sharedTokens = shared
+    }
+
+    /// The indices of the four lengths that are nearest to the mean; a few long episodes make up much of a training's time.
+    static func typicalIndices(of lengths: [Int]) -> [Int] {
+        let mean: Int = lengths.reduce(0, +) / max(1, lengths.count)
+        let distances: [Int] = lengths.map { abs($0 - mean) }
+        return Array(lengths.indices.sorted { distances[$0] < distances[$1] }.prefix(4))
     }
 
     /// The median seconds of three runs of some work: the whole plan rests on them, and a busy machine can stall a single one.

@@ -237,9 +237,10 @@ struct StagePlanner: Sendable {
             // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
             let hasOthers = unsolved >= Job.fewestIncomplete || labels || ranksDrafts
             let rows = hasOthers ? 3 * Double(given + alternatives) : 1.5 * Double(fineTuningSteps * defaults.batch)
-            let needed = min(1, max(searches ? 0.2 : 0.35, rows * costs.training / max(seconds, 1e-9), leastFirstShare(of: seconds)))
+            let needed = min(1, max(searches ? 0.2 : 0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
-            return (fineTuning(), kind == .preferences ? 0.33 : reasons ? 0.5 : practises || hasOthers ? needed : 1)
+            let share: Double = kind == .preferences ? 0.33 : reasons ? 0.5 : practises || hasOthers ? needed : 1
+            return (fineTuning(), max(share, leastFirstShare(of: seconds)))
         }
         if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
         // A stage that is killed starts again, so none that lacks checkpoints is longer than this.
@@ -266,7 +267,9 @@ struct StagePlanner: Sendable {
     /// After fewer steps, or in less time, self-teaching has been refused and left a weak model (Scripts/improving/TEACHING.md).
     private func leastFirstShare(of seconds: Double) -> Double {
         guard choosesByValidation, !continues else { return 0 }
-        let share = Double(min(40, fineTuningSteps) * defaults.batch) * costs.training / max(seconds, 1e-9)
+        // Neither given preferences nor the search for equations need right samples from the model.
+        if kind == .preferences || searches && kind == .calculations { return 0 }
+        let share = Double(min(40, fineTuningSteps)) * costs.step(rows: defaults.batch) / max(seconds, 1e-9)
         return share > 0.5 ? 1 : share
     }
 

@@ -152,7 +152,7 @@ struct StagePlannerTests {
     private func planner(_ kind: JobKind, given: Int, unsolved: Int = 0, unlabelled: Int = 0, isAdapted: Bool = false) -> StagePlanner {
         StagePlanner(
             kind: kind, given: given, unsolved: unsolved, unlabelled: unlabelled, heldOut: 100, testRows: 300,
-            isOpenEnded: kind == .queries,
+            isOpenEnded: [.queries, .math].contains(kind),
             defaults: TrainingDefaults(settings: isAdapted ? TrainingDefaults.adapter : [:], rate: 1e-3, batch: 8),
             costs: RowCosts(forward: 0.05, promptTokens: 20, responseTokens: 10, limit: 20, space: .open), limit: 1_200)
     }
@@ -268,6 +268,28 @@ struct StagePlannerTests {
         #expect(try leastGain() == nil, "its gate reads so few goals that a tie is kept")
         planner.costs = RowCosts(forward: 0.04, promptTokens: 15, responseTokens: 80, limit: 129, space: .open)
         #expect(try leastGain() == "0.0001")
+    }
+
+    @Test("the first 40 steps include the prefix that each batch computes", arguments: [JobKind.objects, .math])
+    func longPrefix(kind: JobKind) throws {
+        var planner = planner(kind, given: 50, unsolved: 380, isAdapted: true)
+        planner.limit = 600
+        planner.choosesByValidation = true
+        planner.costs.training = 0.5
+        #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training < 300)
+        planner.costs.sharedTokens = 240
+        #expect(planner.costs.step(rows: 8) == 8)
+        #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training > 400)
+    }
+
+    @Test("a slow model keeps most of its time for the search for equations")
+    func slowCalculations() throws {
+        var planner = planner(.calculations, given: 60, unsolved: 1_000, isAdapted: true)
+        planner.limit = 600
+        planner.choosesByValidation = true
+        planner.isSearchable = true
+        planner.costs.training = 1
+        #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training < 200)
     }
 
     @Test("a first gate that overruns leaves time for one round of self-teaching", arguments: ["hard-em", "ranked-drafts"])

@@ -15,4 +15,10 @@ struct RowCostsTests {
         }
         #expect(seconds == 1)
     }
+
+    @Test("episodes of about the mean length are timed, wherever they stand in the file")
+    func typicalEpisodes() {
+        #expect(RowCosts.typicalIndices(of: [10, 10, 10, 10, 50, 45, 60, 35, 220]) == [4, 5, 6, 7])
+        #expect(RowCosts.typicalIndices(of: []).isEmpty)
+    }
 }
