@@ -30,6 +30,7 @@ struct FileAdviceTests {
         ("text,rating", { "m\($0),\($0 % 10 == 7 ? "n/a" : "\(1 + $0 % 5)")" }),
         ("text,score", { "m\($0),\(Double($0) / 20)" }),
         ("question,equation,answer", { "add \($0) and 2,\($0) + 2,\($0 + 2)" }),
+        ("question,answer", { "A shop has \($0) lamps and gets 2 more. How many are there now?,\($0 + 2)" }),
         ("question,answer", { "the price of \(letters($0)),$\(100 + $0)" }),
         ("input,output", { "cafe \(letters($0)),Café \(letters($0))" }),
         ("text,summary", { "m\($0),the bus \(letters($0)) is late again today" }),

@@ -73,4 +73,18 @@ struct HardEMTests {
         let search = try #require(task.solutionSearch(like: [(task.problems[0], row[0])], tries: 1))
         #expect(try await search.candidates(for: task.problems[1], most: 6) == Array(row[3...]))
     }
+
+    @Test(
+        "uses a constant that several given equations have, if the question's numbers do not suffice",
+        arguments: [["15 % of 40", "6", "15 * 40 / 100"], ["3 hours", "180", "3 * 60"], ["8 and 2", "16", "8 * 2"], ["5 dozen", "60"]])
+    func constants(row: [String]) async throws {
+        let given: [(prompt: String, result: String, equation: String?)] = [
+            ("5 % of 80", "4", "5 * 80 / 100"), ("20 % of 30", "6", "20 * 30 / 100"), ("2 hours", "120", "2 * 60"),
+            ("4 hours", "240", "4 * 60"), ("2 dozen", "24", "2 * 12"),
+        ]
+        let task = Self.task(given + [(row[0], row[1], nil)])
+        let solved: [SolvedProblem] = zip(task.problems, given.compactMap(\.equation)).map { ($0, $1) }
+        let search = try #require(task.solutionSearch(like: solved, tries: 1))
+        #expect(try await search.candidates(for: task.problems[5], most: 6) == Array(row[2...]))
+    }
 }

@@ -27,6 +27,7 @@ struct AnswerSurvey {
     private static let setNames = ["labels", "tags", "categories", "classes", "intents", "topics", "genres", "emotions"]
     private static let scoreNames: Set = ["score", "rating", "stars", "similarity", "relatedness", "relevance", "grade", "quality"]
     private static let textNames = ["summary", "translation", "reply", "paraphrase", "caption", "headline", "references"]
+    private static let unlabelledMarks = ["na", "n/a", "<na>", "nan", "null", "-1", "?", "unlabeled", "unlabelled"]
     private static let sentenceEnds = Set(".!?…。！？؟۔।።։")
 
     init(_ rows: [JobFields], columns: JobColumns, numbers: NumberStyle) {
@@ -92,6 +93,9 @@ struct AnswerSurvey {
             }
             if isNamedLikeScores, share({ number(in: $0) != nil }) > 0.5, let gap = labels.intersection(MissingValues.words).min() {
                 return "'\(gap.shown)' counts as a label; if it marks a missing score, empty those cells or add --kind scores"
+            }
+            if let mark = Self.unlabelledMarks.first(where: { mark in share { $0.lowercased() == mark } > 0.5 }) {
+                return "'\(mark)' counts as a label; if it marks rows without one, empty those cells, and the model labels them itself"
             }
             let joined = labels.filter { Self.parts(of: $0).count > 1 && Self.parts(of: $0).allSatisfy { labels.contains($0) } }
             return joined.min().map { "'\($0.shown)' counts as one label; if a cell may hold several labels, add --kind label-sets" }
@@ -301,10 +305,25 @@ struct AnswerSurvey {
     /// Whether most of the rows' equations can be computed.
     private var hasEquations: Bool {
         let name = columns.solution ?? column
-        guard JobColumns.equationNames.contains(JobColumns.key(name)) else { return false }
-        let equations = rows.compactMap { $0[name]?.anything }.prefix(200)
+        guard JobColumns.equationNames.contains(JobColumns.key(name)) else {
+            if columns.solution == nil { return false }
+            return ColumnTable(rows: rows).holdsExpressions(name) { columns.result(ofExpressionIn: name, of: $0) }
+        }
+        let equations = rows.compactMap { $0.solution(in: name) }.prefix(200)
         let computed = equations.count { CalculationVerifier.value(of: $0) != nil }
         return 2 * computed > equations.count
+    }
+
+    /// Whether most prompts are sentences whose numbers give the answer by arithmetic.
+    private var areWordProblems: Bool {
+        let search = ExpressionSearch(like: [])
+        let first = sample.prefix(20)
+        let solved = first.count { answer in
+            let prompt = question(of: answer)
+            guard Self.words(in: prompt) >= 10, let result = number(in: answer.text) else { return false }
+            return !search.expressions(of: writtenNumbers(in: prompt), withValue: result, most: 2).isEmpty
+        }
+        return 2 * solved > first.count
     }
 
     private var otherReadingOfNumbers: String? {
@@ -315,6 +334,7 @@ struct AnswerSurvey {
             remarks.append("answers such as '\(answer.text.shown)' are learned as plain numbers; to keep their spelling, add --kind exact")
         }
         if !promptsHaveNumbers { remarks.append("only an equal number is right; if a close one is good too, add --kind scores") }
+        if areWordProblems { remarks.append("to let the model teach itself equations that give these answers, add --kind calculations") }
         return remarks.isEmpty ? nil : remarks.joined(separator: "; ")
     }
 

@@ -47,7 +47,7 @@ struct ColumnFinder {
         if needsAnswer { try findAnswer(hasShape: hasShape) }
         if columns.prompt.isEmpty && !hasShape { try findOtherPrompt() }
         if hasShape && !isProgram { checkShape() }
-        if !hasDatabase && !isProgram { columns.solution = free(JobColumns.solutionNames).first ?? equation }
+        if !hasDatabase && !isProgram { columns.solution = free(JobColumns.solutionNames).first ?? equation ?? unnamedEquation }
         return try result()
     }
 
@@ -191,6 +191,13 @@ struct ColumnFinder {
         return 2 * answers.count { $0.prefix(2).contains(where: \.isNumber) } >= answers.count ? column : nil
     }
 
+    /// A column of another name whose expressions give the answers, and are no part of the prompts.
+    private var unnamedEquation: String? {
+        table.others(besides: columns.named).first { column in
+            table.holdsExpressions(column) { columns.result(ofExpressionIn: column, of: $0) }
+        }
+    }
+
     private mutating func findAnswer(hasShape: Bool) throws(JobError) {
         let known = columns
         let rows = table.rows
@@ -241,6 +248,8 @@ struct ColumnFinder {
             setAnswer(others)
         } else if let only = JobColumns.solutionNames.first(where: table.has), others.isEmpty {
             columns.answer = only
+        } else if let computed = computedColumn(among: others) {
+            setAnswer([computed])
         } else if others.count > 1 {
             let prompt = hasPrompt ? nil : table.longest(of: others)
             let single = possible ?? table.longest(of: others.filter { $0 != prompt }) ?? others[0]
@@ -257,6 +266,17 @@ struct ColumnFinder {
             throw JobError(
                 "\(file): no row has an answer (the columns are \(table.listed)); give at least \(JobSplits.fewestRows) rows one, "
                     + "in a column 'answer' or 'label', or name their column with --answer-field (plain text alone cannot be learned)")
+        }
+    }
+
+    /// The column that holds the values of another one's expressions.
+    private func computedColumn(among names: [String]) -> String? {
+        // Comparing all pairs would be slow in a wide table.
+        let candidates = names.filter { name in
+            table.rows.lazy.compactMap { $0.solution(in: name) }.prefix(5).contains(where: CalculationVerifier.hasOperation)
+        }
+        return names.first { result in
+            candidates.contains { column in table.holdsExpressions(column) { $0[result] } }
         }
     }
 

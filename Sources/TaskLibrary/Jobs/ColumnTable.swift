@@ -23,8 +23,21 @@ struct ColumnTable {
 
     func holdsSQL(_ column: String) -> Bool {
         guard has(column) else { return false }
-        let values = rows.lazy.compactMap { $0[column]?.anything }.prefix(200).map { $0.lowercased().collapsingSpace }
+        let values = rows.lazy.compactMap { $0.solution(in: column) }.prefix(200).map { $0.lowercased().collapsingSpace }
         return 2 * values.count { $0.hasPrefix("select ") || $0.hasPrefix("with ") && $0.contains("select ") } > values.count
+    }
+
+    /// Whether a column holds arithmetic expressions, of which most have the result of their row as their value.
+    func holdsExpressions(_ column: String, withResult result: (JobFields) -> JSONNode?) -> Bool {
+        let sample: [JobFields] = Array(rows.lazy.filter { $0.solution(in: column) != nil }.prefix(20))
+        let matching = sample.count { row in
+            guard let text = row.solution(in: column), !text.contains("="), CalculationVerifier.hasOperation(text),
+                CalculationVerifier.value(of: text) != nil, let stated = result(row)?.anything, stated != text,
+                let reference = AnswerRule.number.reference(stated)
+            else { return false }
+            return CalculationVerifier().verdict(onAnswer: text, reference: reference).isCorrect
+        }
+        return 2 * matching > sample.count
     }
 
     func others(besides taken: [String]) -> [String] {

@@ -66,10 +66,10 @@ package struct JobColumns: Sendable, Hashable, Codable {
         ]
     static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
     /// Names of a column whose value is computed from the prompt, and gives the answer.
-    static let equationNames = ["equation", "expression", "formula"]
+    static let equationNames = ["equation", "expression", "formula", "calculation"]
     static let tokenNames = ["tokens", "words"]
     static let queryNames = ["query", "sql", "sql_query", "gold_sql"]
-    static let resultNames = ["result", "results", "rows", "answer"]
+    static let resultNames = ["result", "results", "rows", "answer", "expected_result", "query_result", "denotation"]
     /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.
     static let metadataNames = [
         "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp", "system_prompt",
@@ -210,6 +210,12 @@ extension JobColumns {
 
     /// The same for a survey of the file: a row that cannot be read has none here, and is reported with its line when all are read.
     func readableAnswer(in row: JobFields) -> (field: String, value: JSONNode)? { (try? answer(in: row)) ?? nil }
+
+    /// The answer of a row in such a survey; nil if its prompt already shows the expression in a column.
+    func result(ofExpressionIn column: String, of row: JobFields) -> JSONNode? {
+        guard let expression = row.solution(in: column), let prompt = readableQuestion(in: row)?.transcript else { return nil }
+        return prompt.contains(expression.withoutOuterSpace) ? nil : readableAnswer(in: row)?.value
+    }
 
     /// The conversation of a row in such a survey.
     func readableQuestion(in row: JobFields) -> AskedConversation? { ((try? question(in: row)) ?? nil)?.conversation.asked }

@@ -61,7 +61,7 @@ extension Job.Header {
             if own == nil { remark = survey.otherReading(than: found) }
         }
         // An equation is not a worked solution.
-        if kind != .calculations, let column = columns.solution, JobColumns.equationNames.contains(JobColumns.key(column)) {
+        if kind != .calculations, !hasDatabase, let column = columns.solution, !JobColumns.solutionNames.contains(column) {
             columns.solution = nil
             columns.unread = (columns.unread ?? []) + [column]
         }

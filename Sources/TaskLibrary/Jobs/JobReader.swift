@@ -124,6 +124,11 @@ package struct JobReader {
             let answers: [JSONNode] = all.compactMap { columns.readableAnswer(in: $0)?.value.spelled }
             reader.blankIsUnanswerable = !answers.contains { RightAnswers.all(in: $0).isEmpty }
         }
+        if !options.isTestOnly && !options.areGoals {
+            let results = ResultRows(sources, of: main.file, header: job.header, hasDatabase: hasDatabase)
+            reader.needsSolution = results.arePractised
+            if let note = results.note { notes.append(note) }
+        }
         let usable = try await read(sources, of: main, by: reader)
         var rows = usable.rows
         if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }

@@ -10,6 +10,8 @@ struct JobRowReader {
     var blankIsUnanswerable = false
     /// The marks for which a row is left out; nil if every answer counts as it is written.
     var missing: MissingValues?
+    /// Whether a row without a worked solution has no response to learn.
+    var needsSolution = false
 
     /// The facts that hold for a whole file, such as its decimal sign and whether choices count from 0.
     func reading(of file: RowFile, first rows: [JobFields]) throws(TaskFileError) -> RowReading {
@@ -47,7 +49,8 @@ struct JobRowReader {
         }
         if hasDatabase {
             // Without a column of results, the query may be in any of the usual answer fields.
-            let stated = columns.answer == nil && columns.solution != nil ? nil : try columns.answer(in: fields)
+            let lacksQuery = columns.solution != nil && columns.answer.flatMap { fields.solution(in: $0) } == nil
+            let stated = lacksQuery ? nil : try columns.answer(in: fields)
             row.response = stated?.value.anything.withoutOuterSpace
             var query = row.response
             if query == nil, let column = columns.solution { query = try Self.query(returning: column, of: source, fields) }
@@ -72,8 +75,9 @@ struct JobRowReader {
         let isWorked = [.numbers, .math].contains(header.kind) && WorkedSolution.isWorked(answer.value.anything)
         if isWorked && reading.fields.answer == nil { (members[field], members["solution"]) = (nil, answer.value) }
         let reference = try verifier.read(try WrittenRow(members, as: reading)).reference
-        let solution = isWorked ? answer.value.anything : columns.solution.flatMap { fields[$0] }?.anything
+        let solution = isWorked ? answer.value.anything : columns.solution.flatMap { fields.solution(in: $0) }
         row.reference = reference
+        if needsSolution && solution == nil { return row }
         row.response = response(reference: reference, answer: answer, solution: solution, source: source)
         // A solution in a column of its own may mark another result than the row's answer.
         if !isWorked, solution != nil, let verifier = verifier as? AnswerVerifier, let worked = row.response {
@@ -102,8 +106,8 @@ struct JobRowReader {
             return stated
         case .calculations:
             guard let stated else {
-                guard let column = header.columns.solution, let equation = fields[column] else { return nil }
-                return (column, equation)
+                guard let column = header.columns.solution, fields.solution(in: column) != nil else { return nil }
+                return fields[column].map { (column, $0) }
             }
             // A value may have its unit in parentheses.
             let parts = stated.value.anything.split(separator: "(" as Character)
@@ -189,6 +193,8 @@ struct JobRowReader {
             let written = answer.value.anything.withoutOuterSpace
             return ScoreVerifier.number(in: written) == ScoreVerifier.number(in: reference) ? written : reference
         case .calculations:
+            // Beside a column of equations, an answer such as 3/4 is a result.
+            if solution == nil && header.columns.solution != nil { return nil }
             let expression = (solution ?? answer.value.anything).withoutOuterSpace
             let isRight: (String) -> Bool = { text in
                 CalculationVerifier.value(of: text) != nil && CalculationVerifier().verdict(onAnswer: text, reference: reference).isCorrect

@@ -32,3 +32,12 @@ struct MissingValues {
     /// The rows without a mark.
     func removed(from rows: [JobFields]) -> [JobFields] { rows.filter { mark(in: $0) == nil } }
 }
+
+extension JobFields {
+    /// The text in a column of equations, queries or worked solutions; nil if it is blank or marks a missing value.
+    func solution(in column: String) -> String? {
+        guard let cell = self[column]?.anything else { return nil }
+        let text = cell.withoutOuterSpace
+        return MissingValues.errors.contains(text) || MissingValues.words.contains(text.lowercased()) ? nil : cell
+    }
+}

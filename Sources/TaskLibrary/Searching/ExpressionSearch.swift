@@ -1,7 +1,7 @@
 import Autodidact
 import Foundation
 
-/// An enumeration of the arithmetic expressions that use each number of a question at most once.
+/// An enumeration of the arithmetic expressions that use each number of a question at most once, and perhaps some constants.
 struct ExpressionSearch: SolutionSearch {
     /// An expression.
     private struct Term {
@@ -21,26 +21,51 @@ struct ExpressionSearch: SolutionSearch {
         func isPlainer(than other: Term) -> Bool { (text.utf8.count, inversions) < (other.text.utf8.count, other.inversions) }
     }
 
-    /// The numbers at the end of a question that are used, and the most in one expression.
-    private static let limits = (numbers: 8, operands: 4)
+    /// The numbers at the end of a question that are used, the most in one expression, and the most sets of constants.
+    private static let limits = (numbers: 8, operands: 4, constantSets: 4)
 
     private let mostOperands: Int
     /// The text on each side of an operator.
     private let space: String
+    /// The commonest sets of numbers that given expressions have and their questions lack, such as the 100 of a percentage.
+    private let constants: [[String]]
 
-    /// A search for expressions with the spacing of the given ones, and with at most their operands, or three.
-    init(like given: [String]) {
-        let longest: Int = given.map { writtenNumbers(in: $0).count }.max() ?? 0
+    /// A search for expressions with the spacing and the constants of the given ones, and with at most their operands, or three.
+    init(like given: [SolvedProblem]) {
+        let longest: Int = given.map { writtenNumbers(in: $0.solution).count }.max() ?? 0
         mostOperands = min(Self.limits.operands, max(3, longest))
-        space = 2 * given.count { $0.contains(" ") } >= given.count ? " " : ""
+        space = 2 * given.count { $0.solution.contains(" ") } >= given.count ? " " : ""
+        constants = Self.commonConstants(of: given)
+    }
+
+    /// A rare constant would mostly be right by accident, so a set must occur twice, and in one solution of twenty.
+    private static func commonConstants(of given: [SolvedProblem]) -> [[String]] {
+        let sets: [[String]] = given.map { problem, solution in
+            let asked: [Double?] = writtenNumbers(in: problem.question.lastMessage).map { Double($0) }
+            return writtenNumbers(in: solution).filter { !asked.contains(Double($0)) }.sorted()
+        }
+        let counts: [[String]: Int] = Dictionary(sets.map { ($0, 1) }, uniquingKeysWith: +)
+        let fewest = max(2, given.count / 20)
+        let common: [[String]] = sets.uniqued().filter { !$0.isEmpty && counts[$0, default: 0] >= fewest }
+        return Array(common.sorted { counts[$0, default: 0] > counts[$1, default: 0] }.prefix(limits.constantSets))
+    }
+
+    /// The right expressions of the question's numbers, or if there are none, those with constants.
+    func candidates(for problem: Problem, most: Int) throws -> [String] {
+        try Task.checkCancellation()
+        let numbers = writtenNumbers(in: problem.question.lastMessage)
+        let plain = expressions(of: numbers, withValue: problem.reference, most: most)
+        if !plain.isEmpty { return plain }
+        let extended: [String] = constants.flatMap { expressions(of: numbers + $0, withValue: problem.reference, most: most) }
+        return Array(extended.uniqued().prefix(most))
     }
 
     /// The right expressions of the fewest operands, and those that use all numbers.
     ///
     /// If more than `most` of one size are right, they are so by accident, and none of them is returned.
-    func candidates(for problem: Problem, most: Int) throws -> [String] {
-        let numbers = Array(writtenNumbers(in: problem.question.lastMessage).suffix(Self.limits.numbers))
-        guard numbers.count > 1, let result = ScoreVerifier.number(in: problem.reference) else { return [] }
+    func expressions(of written: [String], withValue reference: String, most: Int) -> [String] {
+        let numbers = Array(written.suffix(Self.limits.numbers))
+        guard numbers.count > 1, let result = ScoreVerifier.number(in: reference) else { return [] }
         // The terms of each set of numbers, which is a bit mask of their places.
         var terms: [Int: [Term]] = [:]
         for (place, number) in numbers.enumerated() {
@@ -53,12 +78,11 @@ struct ExpressionSearch: SolutionSearch {
             if !found.isEmpty && numbers.count > mostOperands { break }
             var right: [String] = []
             for set in 1..<(1 << numbers.count) where set.nonzeroBitCount == size {
-                try Task.checkCancellation()
                 let joined = joinedTerms(of: set, from: terms, mayBeNegative: result < 0)
                 terms[set] = joined
                 right += joined.filter { abs($0.value - result) <= 0.005 + 1e-9 * abs(result) }.map(\.text)
             }
-            right = right.uniqued().filter { CalculationVerifier().verdict(onAnswer: $0, reference: problem.reference).isCorrect }
+            right = right.uniqued().filter { CalculationVerifier().verdict(onAnswer: $0, reference: reference).isCorrect }
             if right.count > most { break }
             if found.isEmpty || size == numbers.count { found += right }
         }

@@ -23,7 +23,7 @@ extension TaskFamily {
     /// - Parameter tries: The most queries that one search runs.
     package func solutionSearch(like given: [SolvedProblem], tries: Int) -> (any SolutionSearch)? {
         switch (innermost as? any ReferenceWriter)?.rowVerifier {
-        case is CalculationVerifier: ExpressionSearch(like: given.map(\.solution))
+        case is CalculationVerifier: ExpressionSearch(like: given)
         case let verifier as SQLVerifier: QuerySearch(like: given, runner: verifier.runner, tries: tries)
         default: nil
         }
