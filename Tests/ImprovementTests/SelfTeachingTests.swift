@@ -105,8 +105,12 @@ struct SelfTeachingTests {
         #expect(!result.html.contains("by round"))
         result.stages = [try stage("sft"), try stage("online-rft"), try stage("grpo", isKept: false)]
         #expect(result.html.contains("before self-teaching: 10.0 %; round 1, kept: 50.0 %; round 2, refused: 50.0 %"))
-        result.stages = [try stage("sft"), try stage("ranked-drafts")]
-        result.stages[1].measured = ImprovementResult.Stage.Measured(before: 0.6, after: 0.64)
+        result.stages = [try stage("sft", isKept: false), try stage("hard-em")]
+        #expect(!result.html.contains("by round"))
+        result.stages = [try stage("aspl")]
+        #expect(!result.html.contains("by round"))
+        result.stages = [try stage("self-instruct", isKept: false), try stage("sft"), try stage("ranked-drafts")]
+        result.stages[2].measured = ImprovementResult.Stage.Measured(before: 0.6, after: 0.64)
         #expect(result.html.contains("before self-teaching: 60.0 %; round 1, kept: 64.0 %"))
 
         result.winner = "self-trained blend of 2 models"
@@ -135,7 +139,7 @@ struct SelfTeachingTests {
         result.selfTeaching = ImprovementResult.SelfTeaching(givenAlone: nil)
         #expect(result.selfTeachingVerdict == "Self-teaching added nothing: the language model had no stage of it.")
         result.stages = [try stage("sft"), try stage("online-rft", isKept: false)]
-        #expect(result.selfTeachingVerdict == "Self-teaching added nothing: no stage of it was kept.")
+        #expect(result.selfTeachingVerdict?.contains("nothing: no stage of it was kept. The given answers alone had ") == true)
         result.winner = "frozen encoder"
         #expect(result.selfTeachingVerdict == "Self-teaching added nothing: the frozen encoder learned only the given answers.")
     }

@@ -11,12 +11,12 @@ extension ImprovementResult {
         package init(givenAlone: Score?) { self.givenAlone = givenAlone }
     }
 
-    /// The gain of self-teaching in a sentence; nil if the rows gave no occasion for it.
+    /// The gain of self-teaching in words; nil if the rows gave no occasion for it.
     package var selfTeachingVerdict: String? {
         guard let selfTeaching else { return nil }
         if let given = selfTeaching.givenAlone, case let measured = primary(given), let gain = measured.differenceText {
             let doubt = (measured.pValue ?? 1) < Self.level ? "" : ", which is within the noise"
-            return "Self-teaching changed the \(measured.name) by \(gain) on \(given.n) test rows\(doubt)."
+            return "Self-teaching changed the \(measured.name) by \(gain) on \(given.n) test rows\(doubt).\(firstStageCaveat)"
         }
         if let winner {
             let reason = keepsEarlier == true ? "is that of the earlier result" : "learned only the given answers"
@@ -24,11 +24,17 @@ extension ImprovementResult {
         }
         let own = stages.filter(\.isSelfTeaching)
         if own.isEmpty { return "Self-teaching added nothing: the language model had no stage of it." }
-        if !own.contains(where: \.isPromoted) { return "Self-teaching added nothing: no stage of it was kept." }
+        if !own.contains(where: \.isPromoted) { return "Self-teaching added nothing: no stage of it was kept.\(firstStageCaveat)" }
         return "The gain of self-teaching is not measured separately, since no kept stage learned given answers alone."
     }
 
-    /// The held-out results of the winner's rounds of self-teaching; nil if it had none.
+    /// A further sentence if a language model has won whose stage on the given answers left time for self-teaching.
+    private var firstStageCaveat: String {
+        guard winner == nil, let first = stages.first(where: { $0.isPromoted && $0.recipe == SFT.card.slug }) else { return "" }
+        return " The given answers alone had \(Figures.seconds(first.seconds)), and may reach more with all the time."
+    }
+
+    /// The held-out results of the winner's rounds of self-teaching; nil if it had none, or no start to compare them with.
     var roundsPlot: RoundsPlot? {
         if winner != nil {
             // A resumed search counts its rounds anew.
@@ -41,7 +47,10 @@ extension ImprovementResult {
             let rounds = tried.map { RoundsPlot.Round(value: $0.value, text: $0.text, isKept: $0.isKept ?? true) }
             return RoundsPlot(rounds: rounds, measure: primary(after).name, n: tried[tried.startIndex].n)
         }
-        let own = stages.filter(\.isSelfTeaching)
+        // A plot from the base model would show the gain of the given answers as that of self-teaching.
+        if stages.contains(where: { $0.isPromoted && $0.replacesFineTuning }) { return nil }
+        if let tuned = stages.last(where: { $0.recipe == SFT.card.slug }), !tuned.isPromoted { return nil }
+        let own = stages.filter { $0.isSelfTeaching && !$0.replacesFineTuning }
         guard let first = own.first else { return nil }
         let start: Double = first.measured?.before ?? first.before
         let points: [(value: Double, isKept: Bool)] = [(start, true)] + own.map { ($0.measured?.after ?? $0.after, $0.isPromoted) }
@@ -53,4 +62,7 @@ extension ImprovementResult {
 extension ImprovementResult.Stage {
     /// Whether it trained on responses or problems that nobody gave.
     package var isSelfTeaching: Bool { !writesNotes && ![SFT.card.slug, DPO.card.slug].contains(recipe) }
+
+    /// Whether it learned the given answers together with its own, in place of a stage on them alone.
+    fileprivate var replacesFineTuning: Bool { [ASPL.card.slug, SelfInstruct.card.slug].contains(recipe) }
 }

@@ -36,7 +36,7 @@ struct RoundsPlot: Sendable {
 
     private var legend: Markup {
         Markup([
-            SVGPlot.label("\(measure) on \(counted(n, "held-out row"))", at: (0, 20), class: "strong"),
+            SVGPlot.label("\(measure) on at least \(counted(n, "held-out row"))", at: (0, 20), class: "strong"),
             SVGPlot.dot((300, 16), radius: 5, class: "mark"),
             SVGPlot.label("kept", at: (311, 20)),
             SVGPlot.diamond((366, 16), radius: 6, class: "mark refused"),
