@@ -27,8 +27,10 @@ FILLER = "sft:generations=1,steps=1"
 class Draw(ABC):
     """The rows of one seed, with the accuracies that the record has for them."""
 
+    trials = TRIALS
+
     def __init__(self, name: str, seed: int, validates: bool, options: argparse.Namespace) -> None:
-        self.trial = TRIALS[name]
+        self.trial = self.trials[name]
         self.seed = seed
         self.options = options
         self.setting = TRIAL_SETTINGS[self.trial.setting]

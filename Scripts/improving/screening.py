@@ -12,7 +12,7 @@ import numpy as np
 
 from .draws import ACCURACY, ComparedDraw, Draw, RewardedDraw, SolvedDraw
 from .refusals import RefusalDraw
-from .scoring import lead, value
+from .scoring import Statistics, lead, value
 from .slips import SlipDraw
 from .trials import CONFIRMING_SEEDS, PROMISING_LEAD, TRIALS, method_of
 
@@ -34,6 +34,11 @@ class Rival:
     lead: float
     low: float
     high: float
+
+    @classmethod
+    def beside(cls, candidate: Statistics, name: str, scores: Statistics) -> "Rival":
+        points = [value(ACCURACY, scores), *lead(ACCURACY, candidate, scores)]
+        return cls(name, *(round(float(number), 1) for number in points))
 
 
 @dataclass(frozen=True)
@@ -111,11 +116,6 @@ class Screening:
         measured = [draw.measured() for draw in draws]
         means: dict[str, Any] = {variant: np.mean([scores[variant] for scores in measured], axis=0) for variant in variants}
         own, baseline, plain = variants
-
-        def rival(variant: str) -> Rival:
-            points = [value(ACCURACY, means[variant]), *lead(ACCURACY, means[own], means[variant])]
-            return Rival(self.trial.title(variant), *(round(float(number), 1) for number in points))
-
         return Figure(
             system=system,
             variant=own,
@@ -126,13 +126,13 @@ class Screening:
             n=len(means[own]),
             seeds=len(draws),
             accuracy=round(value(ACCURACY, means[own]), 1),
-            baseline=rival(baseline),
-            plain=rival(plain),
+            baseline=Rival.beside(means[own], self.trial.title(baseline), means[baseline]),
+            plain=Rival.beside(means[own], self.trial.title(plain), means[plain]),
         )
 
 
-def table(figures: list[Figure]) -> str:
-    lines = ["| system | rows | seeds | accuracy | lead over its tuned baseline | over the best plain method |"]
+def table(figures: Iterable[Figure]) -> str:
+    lines = ["| system | rows | seeds | accuracy | lead over its baseline | over the plain method |"]
     lines.append("|---|---|--:|--:|---|---|")
     for figure in figures:
         leads = [f"{each.lead:+.1f} [{each.low:.1f}, {each.high:.1f}], {each.name}" for each in (figure.baseline, figure.plain)]
@@ -141,5 +141,5 @@ def table(figures: list[Figure]) -> str:
     return "\n".join(lines)
 
 
-def card_file(figures: list[Figure]) -> str:
+def card_file(figures: Iterable[Figure]) -> str:
     return json.dumps([asdict(figure) for figure in figures], indent=1) + "\n"

@@ -22,6 +22,7 @@ TRIAL_SETTINGS = {
     "bookings-100": Setting(replace(JOBS["bookings"], test_rows=100), 200),
     "agent": RecordedSetting(replace(SETTINGS["agent"].job, test_rows=90), 50),
     "varied": VariedSetting(replace(SETTINGS["agent"].job, test_rows=150), 50),
+    "sums": Setting(replace(JOBS["sums"], test_rows=250), 60),
     "graph": GraphSetting(JOBS["geography"], 30),
     "calculator": CalculatorSetting(replace(JOBS["sums"], test_rows=150), 60),
 }
@@ -109,7 +110,7 @@ TRIALS = {
     "repairs": Trial(
         "geography",
         data="GeoQuery with 100 given queries, where a query passes the check if it returns a value",
-        caveat="repairs and checks are not counted",
+        caveat="repairs and checks are not counted, and with the errors' text, as published, the system reached only 58.7 %",
         runner="solvers",
         cost="at most four responses",
         baseline=varied("critic-search:attempts=4", "temperature", 0.2, 0.5, 0.8),
@@ -216,7 +217,10 @@ TRIALS = {
     "slips": Trial(
         "agent",
         data="recorded episodes of GeoQuery, of which two thirds have a planted slip to find, and the others must get no mark",
-        caveat="the plain method needs no episodes, but its two rules were written for these kinds of slip",
+        caveat=(
+            "the plain method needs no episodes, but its two rules were written for these kinds of slip. The baseline collapsed with "
+            "one seed, without which the lead is 13.3 points"
+        ),
         runner="slips",
         cost="50 right episodes to learn from, and 90 to set its threshold",
         first_arm=GIVEN,

@@ -164,8 +164,21 @@ struct AtlasPageTests {
         }
         let card = try AtlasCard.markdown(try record(), page: "ATLAS.md", runs: [], figures: figures)
         #expect(card.contains("With M, `nft:floor=1` reached 60.0 % on rows.") && !card.contains("spear"))
-        #expect(card.contains("is within the noise of its tuned baseline, `grpo`: +2.0 points [−1.0, 5.0] against 58.0 %."))
+        #expect(card.contains("is within the noise of its baseline, `grpo`: +2.0 points [−1.0, 5.0] against 58.0 %."))
         #expect(card.contains("**loses to** the best plain method, `hard-em`: −10.0 points [−15.0, −5.0] against 70.0 %."))
+    }
+
+    @Test("a card shows what its own command trained on, beside its start and the plain method")
+    func ownCommand() throws {
+        let text = """
+            {"system": "nft", "variant": "nft", "model": "M", "data": "rows", "cost": "five minutes", "split": "test", "n": 270,
+            "seeds": 1, "accuracy": 60, "baseline": {"name": "its start", "accuracy": 50, "lead": 10, "low": 4, "high": 16},
+            "plain": {"name": "`online-rft`", "accuracy": 61, "lead": -1, "low": -6, "high": 4}, "training": "It learned 9 tokens."}
+            """
+        let figure = try JSONDecoder().decode(RealModelFigure.self, from: Data(text.utf8))
+        let card = try AtlasCard.markdown(try record(), page: "ATLAS.md", runs: [], figures: [figure])
+        #expect(card.contains("It learned 9 tokens.\n\n- The result **leads** its start: +10.0 points [4.0, 16.0] against 50.0 %."))
+        #expect(card.contains("is within the noise of the plain method, `online-rft`") && !card.contains("best plain method"))
     }
 
     @Test("page, card and terminal show the finding and the lead beside the verdict")
@@ -305,7 +318,7 @@ struct AtlasPageTests {
             #expect(record.hasEarlierVerdict || !isCopied, "\(record.slug)")
         }
         let page = Self.root.appendingPathComponent("docs/reference/atlas.md")
-        let figures = try found([RealModelFigure].self, in: RealModelFigure.file) ?? []
+        let figures: [RealModelFigure] = try RealModelFigure.files.flatMap { try found([RealModelFigure].self, in: $0) ?? [] }
         let files = try AtlasFile.all(for: records, users: users, runs: runs, figures: figures, folder: folder, page: page)
         for file in files {
             let isCurrent = try String(contentsOf: file.url, encoding: .utf8) == file.text

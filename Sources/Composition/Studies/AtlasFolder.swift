@@ -57,7 +57,7 @@ public struct AtlasFolder: Sendable {
         let stored = try records(), records = try stored.map { try $0.judgedAnew() }
         let users = try found(UsersRecord.self, in: AtlasPage.usersFile)
         let runs = try found([DefaultRun].self, in: AtlasPage.runsFile) ?? []
-        let figures = try found([RealModelFigure].self, in: RealModelFigure.file) ?? []
+        let figures: [RealModelFigure] = try RealModelFigure.files.flatMap { try found([RealModelFigure].self, in: $0) ?? [] }
         for (record, before) in zip(records, stored) where record != before { try write(record) }
         for file in try AtlasFile.all(for: records, users: users, runs: runs, figures: figures, folder: folder, page: page) {
             try disk.createDirectory(file.url.deletingLastPathComponent())

@@ -1,6 +1,6 @@
 import Autodidact
 
-/// The result of a system on a real model and public rows, as `Scripts/bench-candidates` records it.
+/// The result of a system on a real model and public rows, as `Scripts/bench-candidates` or `Scripts/bench-cards` records it.
 package struct RealModelFigure: Sendable, Hashable, Decodable {
     /// Another method at the same cost, with the system's lead over it and the ends of that lead's 95 % interval, in points.
     struct Rival: Sendable, Hashable, Decodable {
@@ -26,24 +26,42 @@ package struct RealModelFigure: Sendable, Hashable, Decodable {
     private let seeds: Int
     /// The accuracy in per cent.
     private let accuracy: Double
+    /// The system's baseline, or for a card's command the model from which it began.
     private let baseline: Rival
-    /// The best method that is none of the published systems.
+    /// A method that is none of the published systems.
     private let plain: Rival
+    /// For a card's command, sentences about the training and the gate's decisions; otherwise nil.
+    private let training: String?
 
-    /// The path of the record, relative to the folder of the Atlas.
-    package static let file = "use/candidates.json"
+    /// The paths of the records, relative to the folder of the Atlas.
+    package static let files = ["use/candidates.json", "use/commands.json"]
 
     /// The section of the system's card.
     var section: String {
+        guard let training else {
+            return """
+                ## Result on a real model
+
+                \(introduction(method: "TEACHING.md#published-systems"))
+
+                - The system \(baseline.outcome) its baseline, \(baseline.figures).
+                - It \(plain.outcome) the best plain method, \(plain.figures).
+                """
+        }
+        return """
+            ## This card's command on a real model
+
+            \(introduction(method: "README.md#the-commands-of-the-cards")) \(training)
+
+            - The result \(baseline.outcome) \(baseline.figures).
+            - It \(plain.outcome) the plain method, \(plain.figures).
+            """
+    }
+
+    private func introduction(method page: String) -> String {
         """
-        ## Result on a real model
-
         With \(model), `\(variant)` reached \(Figures.fixed(accuracy, 1)) % on \(data). Each method had \(cost). The figures are \
-        from \(n) \(split) rows and \(counted(seeds, "seed")), with 95 % intervals \
-        ([method](../Scripts/improving/TEACHING.md#published-systems)).
-
-        - The system \(baseline.outcome) its tuned baseline, \(baseline.figures).
-        - It \(plain.outcome) the best plain method, \(plain.figures).
+        from \(n) \(split) rows and \(counted(seeds, "seed")), with 95 % intervals ([method](../Scripts/improving/\(page))).
         """
     }
 }
