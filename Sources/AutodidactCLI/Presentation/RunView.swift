@@ -108,8 +108,8 @@ enum Notice {
     /// The lines about a generation's metrics; nil for most.
     private static func notes(on metrics: [String: Double]) -> String? {
         let noTemplates =
-            "warning: no thought template was kept, so plain solutions were learned; allow longer responses with --maximum-tokens, "
-            + "or let a --teacher write the templates"
+            "warning: no thought template was kept, so plain solutions were learned; give worked solutions with one step a line, "
+            + "allow longer responses with --maximum-tokens, or let a --teacher write the templates"
         let lines: [String] = [metrics["templates/kept"] == 0 ? noTemplates : nil, mismatch(in: metrics)].compactMap(\.self)
         return lines.isEmpty ? nil : lines.joined(separator: "\n")
     }

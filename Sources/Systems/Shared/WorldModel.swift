@@ -34,12 +34,8 @@ struct WorldModel: Sendable {
     }
 
     /// The predicted reply to the last action of each text; nil if it does not end within the context or the token limit.
-    func replies(to texts: [EpisodeText], temperature: Float, key: SeedTree, by sample: Sample) async throws -> [String?] {
-        let keys: [SeedTree] = texts.indices.map { key("reply", $0) }
-        return try await replies(to: texts, temperature: temperature, keys: keys, by: sample)
-    }
-
-    /// The same with a key for each text, so that a reply does not depend on the rest of the batch.
+    ///
+    /// Each text has its own key, so that a reply does not depend on the rest of the batch.
     func replies(to texts: [EpisodeText], temperature: Float, keys: [SeedTree], by sample: Sample) async throws -> [String?] {
         let prompts = try texts.map { try spans(of: $0).dropLast().flatMap(\.tokens) }
         let asked = prompts.indices.filter { prompts[$0].count < model.contextLength }
@@ -61,7 +57,8 @@ struct WorldModel: Sendable {
         for step in 0..<depth {
             let open = real.indices.filter { real[$0].steps.count > step }
             for place in open { imagined[place].steps.append((real[place].steps[step].action, "")) }
-            let said = try await replies(to: open.map { imagined[$0] }, temperature: 0, key: SeedTree(root: 0), by: sample)
+            let keys: [SeedTree] = open.indices.map { SeedTree(root: 0)("reply", $0) }
+            let said = try await replies(to: open.map { imagined[$0] }, temperature: 0, keys: keys, by: sample)
             for (place, reply) in zip(open, said) { imagined[place].steps[step].observation = reply ?? "" }
             shares.append(zip(open, said).map { $1 == real[$0].steps[step].observation ? 1 : 0 }.mean)
         }
