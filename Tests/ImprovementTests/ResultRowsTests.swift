@@ -22,10 +22,12 @@ struct ResultRowsTests {
 
     @Test(
         "equations are found under any name, and with any mark for a missing one",
-        arguments: ["question,equation,answer", "question,equation,value", "question,solution,answer", "Question,Working,Total"],
+        arguments: ["question,equation,answer", "question,equation,value", "question,solution,answer", "Story,Working,Total"],
         ["", "NA", "#N/A"])
     func equations(header: String, mark: String) async throws {
-        let job = try await problems(header, solution: "§ + 3", mark: mark).job
+        let prepared = try await problems(header, solution: "§ + 3", mark: mark)
+        let job = prepared.job
+        #expect(!prepared.notes.contains { $0.contains("left out") })
         let expected: Set<String> = Set((10..<40).map { "\($0) + 3" })
         #expect(job.header.kind == .calculations)
         #expect(Set(job.rows.compactMap(\.response)) == expected)
@@ -44,6 +46,12 @@ struct ResultRowsTests {
         let rows: [String] = (10..<110).map { "\($0) + 3,\($0 + 3)" }
         let prepared = try await scratch.job("rows.csv", ["question,answer"] + rows)
         #expect(prepared.job.header.kind == .numbers && prepared.notes.isEmpty)
+    }
+
+    @Test("another spelling of the answer is no equation")
+    func respelled() async throws {
+        let rows: [String] = (10..<110).map { "lamp \($0),0.\(2 + 2 * ($0 % 4)),\(1 + $0 % 4)/5" }
+        #expect(try await scratch.job("rows.csv", ["text,label,raw"] + rows).job.header.kind == .labels)
     }
 
     @Test("a fraction beside a column of equations is a result")
@@ -67,7 +75,7 @@ struct ResultRowsTests {
             let query: String = number <= 30 ? "SELECT people FROM city WHERE name = 'c\(number)'" : "NA"
             return "People of c\(number)?,\(query),\(10 * number)"
         }
-        let lines: [String] = ["question,query,\(column)"] + rows + [#"The two smallest?,NA,"c0, c1""#]
+        let lines: [String] = ["question,query,\(column)"] + rows + [#"The two smallest?,NA,"c0, c1""#, "The oldest?,NA,NA"]
         let prepared = try await scratch.job("rows.csv", lines) { $0.database = database }
         #expect(prepared.job.rows.compactMap(\.response).count == 30)
         #expect(prepared.job.rows.compactMap(\.reference).count == 100)

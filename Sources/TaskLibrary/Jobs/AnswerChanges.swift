@@ -65,8 +65,8 @@ struct AnswerChanges {
 
     private func solutionNotes(in column: String) -> [String] {
         note("worked solution", "left out whose result is not the row's answer; such rows keep their answer") { row, fields in
-            guard let response = row.response, let given = fields[column] else { return false }
-            if response.hasPrefix(WorkedSolution.cleaned(given.anything)) { return false }
+            guard let response = row.response, let given = fields.solution(in: column) else { return false }
+            if response.hasPrefix(WorkedSolution.cleaned(given)) { return false }
             // An answer that is itself a worked solution takes precedence over the column.
             let answer: String = header.columns.readableAnswer(in: fields)?.value.anything ?? ""
             return header.kind == .choices || !WorkedSolution.isWorked(answer)
@@ -75,16 +75,16 @@ struct AnswerChanges {
 
     private func equationNotes(in column: String) -> [String] {
         let rewritten = note("equation", "rewritten as one expression, without units, steps, remainders or ratios") { row, fields in
-            guard let response = row.response, let given = fields[column] else { return false }
-            return response != given.anything.withoutOuterSpace
+            guard let response = row.response, let given = fields.solution(in: column) else { return false }
+            return response != given.withoutOuterSpace
         }
         let unread = note("equation", "left out that cannot be computed as one expression; such rows keep their answer") { row, fields in
-            guard row.response == nil, let given = fields[column] else { return false }
-            return CalculationVerifier.value(of: given.anything) == nil
+            guard row.response == nil, let given = fields.solution(in: column) else { return false }
+            return CalculationVerifier.value(of: given) == nil
         }
         let wrong = note("equation", "left out whose value is not the row's answer") { row, fields in
-            guard row.response == nil, let given = fields[column] else { return false }
-            return CalculationVerifier.value(of: given.anything) != nil
+            guard row.response == nil, let given = fields.solution(in: column) else { return false }
+            return CalculationVerifier.value(of: given) != nil
         }
         return rewritten + unread + wrong
     }

@@ -39,6 +39,7 @@ struct ColumnFinder {
             columns.answer = (JobColumns.queryNames + (hasDatabase ? JobColumns.answerNames : [])).first(where: table.holdsSQL)
         }
         if hasDatabase { columns.solution = free(JobColumns.resultNames).first }
+        if hasDatabase && columns.answer != nil && columns.solution == nil { columns.solution = free(JobColumns.rareResultNames).first }
         findTokens()
         let lacksAnswers = mayLackAnswers && !JobColumns.answerNames.contains(where: table.has)
         let needsAnswer = columns.answer == nil && !isProgram && !lacksAnswers && !(hasDatabase && columns.solution != nil)
@@ -118,7 +119,12 @@ struct ColumnFinder {
     }
 
     private mutating func findOtherPrompt() throws(JobError) {
-        let others = table.others(besides: columns.named + JobColumns.solutionNames)
+        let all = table.others(besides: columns.named + JobColumns.solutionNames)
+        // Expressions that only some rows have are solutions.
+        let others = all.filter { name in
+            let isSparse = 2 * table.rows.count { $0.solution(in: name) != nil } < table.rows.count
+            return all.count == 1 || !isSparse || !table.holdsExpressions(name) { columns.readableAnswer(in: $0)?.value }
+        }
         guard let longest = others.count == 1 ? others[0] : table.longest(of: others) else {
             throw JobError("\(file): no column holds a prompt (the columns are \(table.listed)); add a column 'text' or 'prompt'")
         }

@@ -27,7 +27,7 @@ struct ColumnTable {
         return 2 * values.count { $0.hasPrefix("select ") || $0.hasPrefix("with ") && $0.contains("select ") } > values.count
     }
 
-    /// Whether a column holds arithmetic expressions, of which most have the result of their row as their value.
+    /// Whether a column holds arithmetic expressions, of which most, and at least five, have the result of their row as their value.
     func holdsExpressions(_ column: String, withResult result: (JobFields) -> JSONNode?) -> Bool {
         let sample: [JobFields] = Array(rows.lazy.filter { $0.solution(in: column) != nil }.prefix(20))
         let matching = sample.count { row in
@@ -37,7 +37,7 @@ struct ColumnTable {
             else { return false }
             return CalculationVerifier().verdict(onAnswer: text, reference: reference).isCorrect
         }
-        return 2 * matching > sample.count
+        return matching >= 5 && 2 * matching > sample.count
     }
 
     func others(besides taken: [String]) -> [String] {

@@ -69,7 +69,9 @@ package struct JobColumns: Sendable, Hashable, Codable {
     static let equationNames = ["equation", "expression", "formula", "calculation"]
     static let tokenNames = ["tokens", "words"]
     static let queryNames = ["query", "sql", "sql_query", "gold_sql"]
-    static let resultNames = ["result", "results", "rows", "answer", "expected_result", "query_result", "denotation"]
+    static let resultNames = ["result", "results", "rows", "answer"]
+    /// Names that mean a query's result only beside a column of queries.
+    static let rareResultNames = ["expected_result", "query_result", "denotation"]
     /// Columns that identify or describe a row, and are never taken for prompt or answer unless they are named.
     static let metadataNames = [
         "id", "idx", "index", "key", "uuid", "unnamed:_0", "split", "level", "system", "db_id", "timestamp", "system_prompt",
@@ -211,9 +213,10 @@ extension JobColumns {
     /// The same for a survey of the file: a row that cannot be read has none here, and is reported with its line when all are read.
     func readableAnswer(in row: JobFields) -> (field: String, value: JSONNode)? { (try? answer(in: row)) ?? nil }
 
-    /// The answer of a row in such a survey; nil if its prompt already shows the expression in a column.
+    /// The answer of a row in such a survey; nil unless its prompt has a number of the expression in a column, but not all its text.
     func result(ofExpressionIn column: String, of row: JobFields) -> JSONNode? {
         guard let expression = row.solution(in: column), let prompt = readableQuestion(in: row)?.transcript else { return nil }
+        if Set(writtenNumbers(in: prompt)).isDisjoint(with: writtenNumbers(in: expression)) { return nil }
         return prompt.contains(expression.withoutOuterSpace) ? nil : readableAnswer(in: row)?.value
     }
 

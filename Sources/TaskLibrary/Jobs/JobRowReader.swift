@@ -50,6 +50,8 @@ struct JobRowReader {
         if hasDatabase {
             // Without a column of results, the query may be in any of the usual answer fields.
             let lacksQuery = columns.solution != nil && columns.answer.flatMap { fields.solution(in: $0) } == nil
+            // A file that marks missing queries marks missing results in the same way.
+            if lacksQuery, let query = columns.answer, let result = columns.solution, fields[query] == fields[result] { return row }
             let stated = lacksQuery ? nil : try columns.answer(in: fields)
             row.response = stated?.value.anything.withoutOuterSpace
             var query = row.response
@@ -193,9 +195,9 @@ struct JobRowReader {
             let written = answer.value.anything.withoutOuterSpace
             return ScoreVerifier.number(in: written) == ScoreVerifier.number(in: reference) ? written : reference
         case .calculations:
-            // Beside a column of equations, an answer such as 3/4 is a result.
-            if solution == nil && header.columns.solution != nil { return nil }
             let expression = (solution ?? answer.value.anything).withoutOuterSpace
+            // Beside a column of equations, an answer such as 3/4 is a result.
+            if solution == nil, header.columns.solution != nil, expression.wholeMatch(of: /-?[0-9]+\/[0-9]+/) != nil { return nil }
             let isRight: (String) -> Bool = { text in
                 CalculationVerifier.value(of: text) != nil && CalculationVerifier().verdict(onAnswer: text, reference: reference).isCorrect
             }

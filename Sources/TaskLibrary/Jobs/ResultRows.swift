@@ -17,10 +17,16 @@ struct ResultRows {
             let place = file.unit.place(row.source.number, in: file.name)
             note = "\(place): '\(column)' is read as one value; if it has several, write a list such as [\"Rome\", \"Oslo\"]"
         } else if [.numbers, .math].contains(header.kind) {
-            let answered = rows.filter { columns.readableAnswer(in: $0.fields) != nil }
-            let solved = answered.count { $0.fields.solution(in: column) != nil }
-            let unsolved = answered.count - solved
-            guard solved >= Job.fewestIncomplete, unsolved >= Job.fewestIncomplete(besides: solved) else { return }
+            let areSolved: [Bool] = rows.compactMap { row in
+                guard let answer = columns.readableAnswer(in: row.fields)?.value.anything else { return nil }
+                return row.fields.solution(in: column) != nil || WorkedSolution.isWorked(answer)
+            }
+            let solved = areSolved.count { $0 }
+            let unsolved = areSolved.count - solved
+            // A few remarks in a large file do not show that steps are wanted.
+            guard solved >= max(Job.fewestIncomplete, areSolved.count / 50), unsolved >= Job.fewestIncomplete(besides: solved) else {
+                return
+            }
             arePractised = true
             note = "\(unsolved) rows have no '\(column)', so the model looks for its own; to learn bare answers, delete that column"
         }
