@@ -65,6 +65,14 @@ struct SelfTeachingTests {
             [result.text(), result.html, result.cardSection].allSatisfy { $0.contains(sentence) && $0.contains("given answers alone") })
     }
 
+    @Test("comes with the advice to read the responses that the model found")
+    func foundResponses() throws {
+        var result = result(gaining: 10)
+        result.stages = [try stage("sft"), try stage("hard-em")]
+        result.stages[1].foundResponses = 379
+        #expect([result.text(), result.html].allSatisfy { $0.contains("its own responses to at least 379 rows. Some may be unsound") })
+    }
+
     @Test("of a predictor is tested against the one before it, also after a stop", arguments: [false, true])
     func predictor(isStopped: Bool) async throws {
         let scratch = try Scratch()

@@ -196,7 +196,7 @@ extension ImprovementResult {
 
     @MarkupBuilder private var roundSection: Markup {
         if let roundsPlot {
-            HTMLReport.section("Self-teaching", note: "These rows chose the rounds, so only the test rows above show the gain.") {
+            HTMLReport.section("Self-teaching", note: "The plot is optimistic, since its rows decided which rounds were kept.") {
                 tag("figure") { roundsPlot.picture }
             }
         }

@@ -16,7 +16,8 @@ extension ImprovementResult {
         guard let selfTeaching else { return nil }
         if let given = selfTeaching.givenAlone, case let measured = primary(given), let gain = measured.differenceText {
             let doubt = (measured.pValue ?? 1) < Self.level ? "" : ", which is within the noise"
-            return "Self-teaching changed the \(measured.name) by \(gain) on \(given.n) test rows\(doubt).\(firstStageCaveat)"
+            let change = "Self-teaching changed the \(measured.name) by \(gain) on \(given.n) test rows\(doubt)."
+            return change + firstStageCaveat + readingAdvice
         }
         if let winner {
             let reason = keepsEarlier == true ? "is that of the earlier result" : "learned only the given answers"
@@ -25,13 +26,20 @@ extension ImprovementResult {
         let own = stages.filter(\.isSelfTeaching)
         if own.isEmpty { return "Self-teaching added nothing: the language model had no stage of it." }
         if !own.contains(where: \.isPromoted) { return "Self-teaching added nothing: no stage of it was kept.\(firstStageCaveat)" }
-        return "The gain of self-teaching is not measured separately, since no kept stage learned given answers alone."
+        return "The gain of self-teaching is not measured separately, since no kept stage learned given answers alone.\(readingAdvice)"
     }
 
     /// A further sentence if a language model has won whose stage on the given answers left time for self-teaching.
     private var firstStageCaveat: String {
         guard winner == nil, let first = stages.first(where: { $0.isPromoted && $0.recipe == SFT.card.slug }) else { return "" }
         return " The given answers alone had \(Figures.seconds(first.seconds)), and may reach more with all the time."
+    }
+
+    /// Further sentences if a language model has won that learned responses which it had found itself.
+    private var readingAdvice: String {
+        guard winner == nil, let count = stages.filter(\.isPromoted).compactMap(\.foundResponses).last else { return "" }
+        return " The model learned its own responses to at least \(counted(count, "row")). Some may be unsound, so read them; "
+            + "export --problems saves them."
     }
 
     /// The held-out results of the winner's rounds of self-teaching; nil if it had none, or no start to compare them with.
