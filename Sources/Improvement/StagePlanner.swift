@@ -158,7 +158,7 @@ struct StagePlanner: Sendable {
         return .success(plan)
     }
 
-    /// The settings that halve an adapter's batches while the time allows fewer than 200 steps.
+    /// The settings that halve an adapter's batches while the time or the texts allow fewer than 200 steps.
     ///
     /// Scripts/improving/README.md has the validation losses.
     private func smallerBatches(seconds: Double) -> [String: String] {
@@ -183,7 +183,10 @@ struct StagePlanner: Sendable {
 
     private func fittingBatch(seconds: Double) -> Int {
         var batch = defaults.batch
-        while batch > smallestBatch, seconds < 200 * Double(batch) * costs.training { batch /= 2 }
+        var rows = seconds / costs.training
+        // Free text gets few passes, so a longer time limit would otherwise give it fewer steps.
+        if kind == .text && choosesByValidation && !continues { rows = min(rows, Double(fineTuningSteps * batch)) }
+        while batch > smallestBatch, rows < 200 * Double(batch) { batch /= 2 }
         return batch
     }
 

@@ -282,6 +282,16 @@ struct StagePlannerTests {
         #expect(try planner.next(after: [], left: 580, gateSpent: 0).get().training > 400)
     }
 
+    @Test("few texts get the same steps with a longer time limit", arguments: [600.0, 3_600])
+    func longLimit(seconds: Double) throws {
+        var planner = planner(.text, given: 80, isAdapted: true)
+        planner.costs = RowCosts(forward: 0.2, promptTokens: 40, responseTokens: 30, limit: 80, space: .open)
+        planner.limit = seconds
+        planner.choosesByValidation = true
+        let settings = try planner.next(after: [], left: seconds, gateSpent: 0).get().settings
+        #expect(settings["recipe.sequencesPerStep"] == "4" && settings["recipe.steps"] == "120")
+    }
+
     @Test("a slow model keeps most of its time for the search for equations")
     func slowCalculations() throws {
         var planner = planner(.calculations, given: 60, unsolved: 1_000, isAdapted: true)
