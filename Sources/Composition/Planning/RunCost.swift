@@ -116,9 +116,11 @@ public struct RunCost: Sendable, Encodable {
         let episodes = Self.episodes(of: budgets, speed.sizes)
         let written = Double(writtenScores) * Double(BlindWorkshop.longestWrittenScore)
         let probed = Double(probeSequences) * speed.sizes.tokensPerProbe
-        // No verifier judges a written score; the question has to be read before it.
-        let read = Double(problems + (self.vote?.prompts ?? 0)) * speed.readingSecondsPerPrompt
+        // The sampler never reads a problem whose given answer is only learned.
+        let sampledProblems = min(problems, Self.sum(samples, continuations))
+        let read = Double(sampledProblems + (self.vote?.prompts ?? 0)) * speed.readingSecondsPerPrompt
         let voted = Double(self.vote?.samples ?? 0) / speed.sizes.turnsPerEpisode
+        // No verifier judges a written score; the question has to be read before it.
         let sample =
             read + (episodes + voted) * speed.samplingSecondsPerEpisode + written * speed.samplingSecondsPerToken
             + Double(writtenScores) * speed.sizes.tokensPerProbe / speed.scoredTokensPerSecond

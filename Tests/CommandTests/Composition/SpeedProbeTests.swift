@@ -49,6 +49,12 @@ struct SpeedProbeTests {
         }
     }
 
+    @Test("expects no sampling of a recipe that only learns given answers")
+    func givenAnswers() async throws {
+        let cost = try await Self.cost(["sft", "--task", "arithmetic"], clock: LeapingClock(.milliseconds(100)))
+        #expect(cost.seconds?.sample == 0)
+    }
+
     @Test(
         "gives every figure on any clock, also where there is time for the first piece alone",
         arguments: [Duration.nanoseconds(1), .milliseconds(100), .seconds(20)],
