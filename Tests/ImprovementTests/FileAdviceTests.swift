@@ -83,10 +83,17 @@ struct FileAdviceTests {
     private static func checkAnswers(of prepared: PreparedJob, after advice: String) async throws {
         try await ProgramHost.with { host in
             let task = try JobTask(prepared.job, programs: host)
-            let given = task.problems.filter { !task.knownTurns(for: $0).isEmpty }
+            let search = task.solutionSearch(like: [], tries: 1)
+            var given: [SolvedProblem] = []
+            for problem in task.problems {
+                var responses: [String] = task.knownTurns(for: problem)
+                // Word problems without equations get theirs from the search.
+                if responses.isEmpty, let search { responses = try await search.candidates(for: problem, most: 6) }
+                if let response = responses.first { given.append((problem, response)) }
+            }
             #expect(given.count >= 60, "\(advice)")
-            for problem in given {
-                let verdict = await task.verifier.verdict(on: task.knownTurns(for: problem)[0], for: problem)
+            for (problem, response) in given {
+                let verdict = await task.verifier.verdict(on: response, for: problem)
                 try #require(verdict.isCorrect, "\(advice): \(problem.prompt): \(verdict.feedback)")
             }
         }
