@@ -56,10 +56,10 @@ public struct EVA: Recipe {
             "Rewrite it with one more constraint.", "Rewrite it with more specific details.",
             "Rewrite it so that it takes one more step of reasoning.", "Write a rarer problem of the same kind.",
         ]
-        @Setting(.beta, paper: "0.05, not confirmed") public var beta = 1.0
+        @Setting(.beta, paper: "0.05, in its code at ZIYU-DEEP/eva") public var beta = 1.0
         @Setting(.epochs) public var epochs = 2
         @Setting(.sequencesPerStep) public var sequencesPerStep = 32
-        @Setting(.learningRate, paper: "5e-7 on 9 billion parameters, not confirmed") public var learningRate: Float = 1e-4
+        @Setting(.learningRate, paper: "5e-7 on 9 billion parameters, in its code") public var learningRate: Float = 1e-4
         @Setting(.warmUpSteps) public var warmUpSteps = 3
 
         public init() {}
