@@ -321,7 +321,7 @@ struct AnswerSurvey {
         let solved = first.count { answer in
             let prompt = question(of: answer)
             guard Self.words(in: prompt) >= 10, let result = number(in: answer.text) else { return false }
-            return !search.expressions(of: writtenNumbers(in: prompt), withValue: result, most: 2).isEmpty
+            return !search.expressions(of: writtenNumbers(in: prompt), withValue: result, most: 2, beforeEachSet: {}).isEmpty
         }
         return 2 * solved > first.count
     }

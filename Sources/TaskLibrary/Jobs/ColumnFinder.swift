@@ -122,8 +122,8 @@ struct ColumnFinder {
         let all = table.others(besides: columns.named + JobColumns.solutionNames)
         // Expressions that only some rows have are solutions.
         let others = all.filter { name in
-            let isSparse = 2 * table.rows.count { $0.solution(in: name) != nil } < table.rows.count
-            return all.count == 1 || !isSparse || !table.holdsExpressions(name) { columns.readableAnswer(in: $0)?.value }
+            guard all.count > 1, table.holdsExpressions(name, withResult: { columns.readableAnswer(in: $0)?.value }) else { return true }
+            return 2 * table.rows.count { $0.solution(in: name) != nil } >= table.rows.count
         }
         guard let longest = others.count == 1 ? others[0] : table.longest(of: others) else {
             throw JobError("\(file): no column holds a prompt (the columns are \(table.listed)); add a column 'text' or 'prompt'")

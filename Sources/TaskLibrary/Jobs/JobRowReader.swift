@@ -48,8 +48,7 @@ struct JobRowReader {
             return row
         }
         if hasDatabase {
-            // Without a column of results, the query may be in any of the usual answer fields.
-            let lacksQuery = columns.solution != nil && columns.answer.flatMap { fields.solution(in: $0) } == nil
+            let lacksQuery = columns.lacksQuery(in: fields)
             // A file that marks missing queries marks missing results in the same way.
             if lacksQuery, let query = columns.answer, let result = columns.solution, fields[query] == fields[result] { return row }
             let stated = lacksQuery ? nil : try columns.answer(in: fields)
@@ -219,8 +218,8 @@ struct JobRowReader {
     private static func query(returning column: String, of source: RowFile.Row, _ fields: JobFields) throws(TaskFileFault) -> String? {
         guard let value = fields[column] else { return nil }
         // A table has the result as text; in JSON the spelling keeps the order of the columns of rows that are objects.
-        var json = if case .string(let text) = value { text } else { written(column, of: source) ?? value.text }
-        if (try? JSONNode.read(json)) == nil { json = (PythonLiteral.read(json) ?? .string(json.withoutOuterSpace)).text }
+        let cell = if case .string(let text) = value { text } else { written(column, of: source) ?? value.text }
+        let json: String = ResultRows.json(of: cell) ?? JSONNode.string(cell.withoutOuterSpace).text
         let rows = (json.withoutOuterSpace.hasPrefix("[") ? JSONNode.parts(of: json)?.map(\.text) : nil) ?? [json]
         let values = try rows.map { row throws(TaskFileFault) in
             try (JSONNode.parts(of: row)?.map(\.text) ?? [row]).map { cell throws(TaskFileFault) -> String in

@@ -12,8 +12,9 @@ struct ResultRows {
         let columns = header.columns
         guard let column = columns.solution, header.verifier == nil else { return }
         if hasDatabase {
-            let unsolved = rows.filter { row in columns.answer.flatMap { row.fields.solution(in: $0) } == nil }
-            guard let row = unsolved.first(where: { Self.mayListValues($0.fields[column]) }) else { return }
+            guard let row = rows.first(where: { columns.lacksQuery(in: $0.fields) && Self.mayListValues($0.fields[column]) }) else {
+                return
+            }
             let place = file.unit.place(row.source.number, in: file.name)
             note = "\(place): '\(column)' is read as one value; if it has several, write a list such as [\"Rome\", \"Oslo\"]"
         } else if [.numbers, .math].contains(header.kind) {
@@ -32,8 +33,18 @@ struct ResultRows {
         }
     }
 
+    /// The JSON of a result that is written in JSON or as a Python literal; nil if it is plain text.
+    static func json(of cell: String) -> String? { (try? JSONNode.read(cell)) == nil ? PythonLiteral.read(cell)?.text : cell }
+
     private static func mayListValues(_ result: JSONNode?) -> Bool {
-        guard case .string(let text)? = result, (try? JSONNode.read(text)) == nil, PythonLiteral.read(text) == nil else { return false }
+        guard case .string(let text)? = result, json(of: text) == nil else { return false }
         return text.withoutOuterSpace.contains { ",;|".contains($0) || $0.isNewline }
     }
+}
+
+extension JobColumns {
+    /// Whether a row of a file with a column of results has no query.
+    ///
+    /// In other files, any of the usual answer fields may hold it.
+    func lacksQuery(in row: JobFields) -> Bool { solution != nil && answer.flatMap { row.solution(in: $0) } == nil }
 }

@@ -52,18 +52,23 @@ struct ExpressionSearch: SolutionSearch {
 
     /// The right expressions of the question's numbers, or if there are none, those with constants.
     func candidates(for problem: Problem, most: Int) throws -> [String] {
-        try Task.checkCancellation()
         let numbers = writtenNumbers(in: problem.question.lastMessage)
-        let plain = expressions(of: numbers, withValue: problem.reference, most: most)
+        func search(with constants: [String]) throws -> [String] {
+            try expressions(of: numbers + constants, withValue: problem.reference, most: most, beforeEachSet: Task.checkCancellation)
+        }
+        let plain = try search(with: [])
         if !plain.isEmpty { return plain }
-        let extended: [String] = constants.flatMap { expressions(of: numbers + $0, withValue: problem.reference, most: most) }
+        let extended: [String] = try constants.flatMap(search)
         return Array(extended.uniqued().prefix(most))
     }
 
     /// The right expressions of the fewest operands, and those that use all numbers.
     ///
     /// If more than `most` of one size are right, they are so by accident, and none of them is returned.
-    func expressions(of written: [String], withValue reference: String, most: Int) -> [String] {
+    /// - Parameter beforeEachSet: Called before each set of numbers; it can end the search by throwing.
+    func expressions(
+        of written: [String], withValue reference: String, most: Int, beforeEachSet: () throws -> Void
+    ) rethrows -> [String] {
         let numbers = Array(written.suffix(Self.limits.numbers))
         guard numbers.count > 1, let result = ScoreVerifier.number(in: reference) else { return [] }
         // The terms of each set of numbers, which is a bit mask of their places.
@@ -78,6 +83,7 @@ struct ExpressionSearch: SolutionSearch {
             if !found.isEmpty && numbers.count > mostOperands { break }
             var right: [String] = []
             for set in 1..<(1 << numbers.count) where set.nonzeroBitCount == size {
+                try beforeEachSet()
                 let joined = joinedTerms(of: set, from: terms, mayBeNegative: result < 0)
                 terms[set] = joined
                 right += joined.filter { abs($0.value - result) <= 0.005 + 1e-9 * abs(result) }.map(\.text)
