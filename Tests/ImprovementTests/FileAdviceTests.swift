@@ -83,11 +83,11 @@ struct FileAdviceTests {
     private static func checkAnswers(of prepared: PreparedJob, after advice: String) async throws {
         try await ProgramHost.with { host in
             let task = try JobTask(prepared.job, programs: host)
-            let search = task.solutionSearch(like: [], tries: 1)
+            // Only the word problems without equations get their responses from the search.
+            let search = advice.contains("teach itself equations") ? task.solutionSearch(like: [], tries: 1) : nil
             var given: [SolvedProblem] = []
             for problem in task.problems {
                 var responses: [String] = task.knownTurns(for: problem)
-                // Word problems without equations get theirs from the search.
                 if responses.isEmpty, let search { responses = try await search.candidates(for: problem, most: 6) }
                 if let response = responses.first { given.append((problem, response)) }
             }

@@ -147,7 +147,8 @@ struct SelfTeachingTests {
         result.selfTeaching = ImprovementResult.SelfTeaching(givenAlone: nil)
         #expect(result.selfTeachingVerdict == "Self-teaching added nothing: the language model had no stage of it.")
         result.stages = [try stage("sft"), try stage("online-rft", isKept: false)]
-        #expect(result.selfTeachingVerdict?.contains("nothing: no stage of it was kept. The given answers alone had ") == true)
+        let caveat = "The given answers alone had 1 s, and may reach more with all the time."
+        #expect(result.selfTeachingVerdict == "Self-teaching added nothing: no stage of it was kept. \(caveat)")
         result.winner = "frozen encoder"
         #expect(result.selfTeachingVerdict == "Self-teaching added nothing: the frozen encoder learned only the given answers.")
     }
