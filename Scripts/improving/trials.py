@@ -107,6 +107,16 @@ TRIALS = {
             "b-star": ("b-star:samplesPerProblem=4,keptPerProblem=1,correctPerProblem=1,learningRate=0.0001",),
         },
     ),
+    "values": Trial(
+        "sums",
+        data="MAWPS with 60 given equations, and only the value for the other rows",
+        caveat="the expressions that `hard-em` tries are not counted, and the learning rates come from the trial `results`",
+        tokens=24_000,
+        first_steps=30,
+        baseline=("online-rft:practisesSolved=false,replayedPerStep=1,learningRate=0.0001", "grpo:learningRate=0.0001"),
+        plain=varied("hard-em:learningRate=0.0015,problemsPerStep=32", "tries", 300, 0),
+        candidates={},
+    ),
     "repairs": Trial(
         "geography",
         data="GeoQuery with 100 given queries, where a query passes the check if it returns a value",
