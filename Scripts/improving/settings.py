@@ -29,11 +29,14 @@ class Arm:
     rate: float
     rank: int
     batch: int
+    optimizer: str = "adamw"
+    frozen: float = 0
 
     @staticmethod
     def parse(text: str) -> "Arm":
-        rate, rank, batch = text.split(",")
-        return Arm(float(rate), int(rank), int(batch))
+        rate, rank, batch, *rest = text.split(",")
+        optimizer, frozen = rest or ("adamw", "0")
+        return Arm(float(rate), int(rank), int(batch), optimizer, float(frozen))
 
 
 class Trial:
@@ -43,7 +46,10 @@ class Trial:
         self.job = job
         self.program = program
         self.tokenizer = AutoTokenizer.from_pretrained(job.model)
-        self.train, validation = job.split(read_rows(tasks / job.train), 500)
+        rows = read_rows(tasks / job.train)
+        if job.kind in ("fields", "entities"):
+            rows = [row | {job.answer: json.dumps(row[job.answer], ensure_ascii=False)} for row in rows]
+        self.train, validation = job.split(rows, 500)
         self.row_tokens = np.mean([len(self.tokenizer.encode(row[job.inputs[0]] + row[job.answer])) + 8 for row in self.train])
         self.validation = validation[: int(VALIDATION_TOKENS / self.row_tokens)]
 
@@ -62,6 +68,7 @@ class Trial:
         words += ["--store", str(folder / "store"), "--instruction", INSTRUCTION, "--precision", "fastest", "--set"]
         words += [f"adapter.rank={arm.rank}", "adapter.alpha=32", f"recipe.learningRate={arm.rate}", "training.sharesPrefixes=true"]
         words += [f"recipe.sequencesPerStep={arm.batch}", f"recipe.steps={rows // arm.batch}", "retention.tasks=", "maximumTokens=4"]
+        words += [f"training.optimizer={arm.optimizer}", f"training.frozenShare={arm.frozen}"]
         words += ["evaluation.problems=1", "evaluation.samplesPerProblem=1", "evaluation.sealedProblems=0"]
         return float(json.loads(subprocess.run(words, check=True, stdout=subprocess.PIPE).stdout)["seconds"]["train"])
 
@@ -90,8 +97,8 @@ def summary(entry: Row, first: Row) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tasks", type=Path, help="the folder of the tasks")
-    parser.add_argument("job", choices=["commands", "geography", "summaries", "sums"])
-    parser.add_argument("arms", nargs="+", type=Arm.parse, metavar="RATE,RANK,BATCH", help="the others are compared with the first")
+    parser.add_argument("job", choices=["bookings", "commands", "descriptions", "entities", "geography", "summaries", "sums"])
+    parser.add_argument("arms", nargs="+", type=Arm.parse, metavar="RATE,RANK,BATCH[,OPTIMIZER,FROZEN]", help="the first is the baseline")
     parser.add_argument("--tokens", type=int, default=24_000, help="the tokens that each arm trains on")
     parser.add_argument("--program", default=str(Path(__file__).resolve().parents[2] / ".build/release/autodidact"))
     parser.add_argument("--record", type=Path, default=Path(__file__).with_suffix(".jsonl"), help="the arms so far, which are not repeated")

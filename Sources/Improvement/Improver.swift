@@ -114,6 +114,7 @@ final class Improver {
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
         planner.endsLoops = mayLoop
+        planner.overrides = model.overrides
         let ending = try await open.runStages(plan: nextStage, run: run)
         return try open.conclude(with: try await test(beside: baselines, ending: ending))
     }

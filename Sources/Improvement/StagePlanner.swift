@@ -55,6 +55,8 @@ struct StagePlanner: Sendable {
     var choosesByValidation = false
     /// Whether the gates decode with a frequency penalty; loops would otherwise hide the gain of a stage on free text.
     var endsLoops = false
+    /// The user's own settings.
+    var overrides: [String: String] = [:]
     /// The stages of notes that came before.
     var earlier: [ImprovementResult.Stage] = []
     /// The sentence encoder whose classifier labels the rows without an answer; nil if the user asked for none.
@@ -154,7 +156,7 @@ struct StagePlanner: Sendable {
         }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
         if plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
-        if stages.isEmpty && plan.recipe == SFT.card.slug { plan.settings.merge(higherRate(seconds: plan.training)) { $1 } }
+        if stages.isEmpty && plan.recipe == SFT.card.slug { plan.settings.merge(shortTraining(seconds: plan.training)) { $1 } }
         return .success(plan)
     }
 
@@ -169,16 +171,29 @@ struct StagePlanner: Sendable {
         return ["recipe.sequencesPerStep": "\(batch)", "recipe.steps": "\(steps)"]
     }
 
-    /// The setting that doubles a new adapter's rate in a training of at most 1,000 steps; it falls with the batch's square root.
+    /// The optimiser and the higher rate of a new adapter in at most 1,000 steps; the rate falls with the batch's square root.
     ///
-    /// Scripts/improving/README.md has the validation losses.
-    private func higherRate(seconds: Double) -> [String: String] {
+    /// Scripts/improving/README.md and Scripts/peers/README.md have the validation losses.
+    private func shortTraining(seconds: Double) -> [String: String] {
         guard defaults.settings["adapter.rank"] != nil, choosesByValidation, !continues else { return [:] }
         // For recorded episodes, the higher rate was measured only in a short stage before practice.
         if isPlayed && unsolved < Job.fewestIncomplete { return [:] }
         guard fineTuningSteps <= 1_000 || seconds <= 1_000 * Double(defaults.batch) * costs.training else { return [:] }
         let share = Double(fittingBatch(seconds: seconds)) / Double(defaults.batch)
-        return ["recipe.learningRate": rate(2 * share.squareRoot())]
+        guard usesMuon(seconds: seconds) else { return ["recipe.learningRate": rate(2 * share.squareRoot())] }
+        return [
+            "training.optimizer": OptimizerKind.muon.rawValue, "training.frozenShare": "0.4",
+            "recipe.learningRate": rate(10 * share.squareRoot()),
+        ]
+    }
+
+    /// Whether Muon trains the upper blocks: by default, if the time does not allow all passes and no other recipe follows.
+    private func usesMuon(seconds: Double) -> Bool {
+        if let stated = overrides["training.optimizer"] { return stated == OptimizerKind.muon.rawValue }
+        // The user's rate and those of later stages were chosen with AdamW.
+        let mayBeFollowed = isPlayed || isOpenEnded || kind == .preferences || max(unsolved, unlabelled) >= Job.fewestIncomplete
+        if mayBeFollowed || overrides["recipe.learningRate"] != nil { return false }
+        return seconds < Double(fineTuningSteps * defaults.batch) * costs.training
     }
 
     private func fittingBatch(seconds: Double) -> Int {

@@ -4,7 +4,7 @@
 /// `recording: false` the same operations only compute: the sampler and the trainer share one forward.
 public final class Tape {
     /// Whether gradients will be asked for.
-    public let isRecording: Bool
+    public private(set) var isRecording: Bool
     let pool: BufferPool
     /// The accumulator of parameters' gradients; other parameters are constants, for which no product is computed.
     private let parameterGradients: ParameterGradients?
@@ -17,6 +17,8 @@ public final class Tape {
     package var keepsLogits = false
     /// The floats of activations beyond which a model should use `checkpoint`.
     package var activationLimit = Int.max
+    /// The number of a model's lower blocks that it should compute as a `constant`.
+    package var frozenBlocks = 0
     /// Once rows were dropped (`keeping`): those that are left of each strip over which a weight's gradient is summed.
     var strips: [Range<Int>]?
     private var steps: [() -> Void] = []
@@ -102,6 +104,14 @@ public final class Tape {
             y.gradient = nil
         }
         return y
+    }
+
+    /// Computes `body` without recording it, so that the backward pass ends at its result.
+    package func constant(_ body: () -> Tensor) -> Tensor {
+        let wasRecording = isRecording
+        isRecording = false
+        defer { isRecording = wasRecording }
+        return body()
     }
 
     /// Computes an operation's result, and states how to do it again.

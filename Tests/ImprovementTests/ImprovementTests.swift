@@ -196,13 +196,33 @@ struct StagePlannerTests {
     }
 
     @Test(
-        "a short training of a new adapter has twice the rate",
+        "a short training of a new adapter by AdamW has twice the rate",
         arguments: [(500.0, false, "0.002"), (5_000, false, "0.001"), (500, true, "0.001")])
     func rate(seconds: Double, continues: Bool, rate: String) throws {
         var planner = planner(.objects, given: 5_000, isAdapted: true)
         planner.choosesByValidation = true
+        planner.overrides = ["training.optimizer": "adamw"]
         planner.continues = continues
         #expect(try planner.next(after: [], left: seconds, gateSpent: 0).get().settings["recipe.learningRate"] == rate)
+    }
+
+    @Test("Muon trains the upper blocks if time is short, nothing follows, and the user's settings allow it")
+    func shortTraining() throws {
+        func settings(_ kind: JobKind = .objects, given: Int = 5_000, unlabelled: Int = 0, overrides: [String: String] = [:]) throws
+            -> [String]
+        {
+            var planner = planner(kind, given: given, unlabelled: unlabelled, isAdapted: true)
+            planner.choosesByValidation = true
+            planner.overrides = overrides
+            let all = try planner.next(after: [], left: 300, gateSpent: 0).get().settings
+            return ["training.optimizer", "training.frozenShare", "recipe.sequencesPerStep", "recipe.learningRate"].compactMap { all[$0] }
+        }
+        #expect(try settings() == ["muon", "0.4", "8", "0.01"])
+        #expect(try settings(overrides: ["training.optimizer": "muon", "recipe.learningRate": "0.01"]).first == "muon")
+        let others: [[String]] = try [
+            settings(given: 20), settings(unlabelled: 500), settings(.queries), settings(overrides: ["recipe.learningRate": "0.01"]),
+        ]
+        #expect(others == Array(repeating: ["8", "0.002"], count: 4))
     }
 
     @Test("given answers come first, and a recipe is repeated until the gate refuses it")

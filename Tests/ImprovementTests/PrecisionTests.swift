@@ -155,6 +155,22 @@ struct PrecisionTests {
         #expect(try await request.run(in: try scratch.store("whole"), environment: environment).summary.weightsHash == summary.weightsHash)
     }
 
+    @Test(
+        "a setting of an adapter's training changes the weights, survives an interruption, and needs an adapter",
+        arguments: [("training.optimizer", "muon"), ("training.frozenShare", "0.5")])
+    func trainingSetting(key: String, value: String) async throws {
+        func weights(_ request: RunRequest) async throws -> String {
+            try await request.run(in: try scratch.store(UUID().uuidString), environment: environment).summary.weightsHash
+        }
+        let request = Self.run("adapter.rank=2", "\(key)=\(value)", generations: 2)
+        let store = try await interrupted(request) { $0 }
+        let resumed = try await RunRequest.resume("last", in: store, environment: environment).summary.weightsHash
+        #expect(try await weights(request) == resumed)
+        #expect(try await weights(Self.run("adapter.rank=2", generations: 2)) != resumed)
+        let message = await refusal { _ = try await weights(Self.run("\(key)=\(value)")) }
+        #expect(message.contains(key) && message.contains("adapter.rank"), "\(message)")
+    }
+
     @Test("8-bit weights under an adapter are refused if the base has changed")
     func changedBase() async throws {
         let folder = URL(fileURLWithPath: scratch.path("model")), store = try scratch.store()

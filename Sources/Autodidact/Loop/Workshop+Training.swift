@@ -30,7 +30,9 @@ extension Workshop {
         let work = LongWork("an optimiser step", of: examples.count, "sequences")
         defer { work.end() }
         var batch = TrainingBatch(examples.map(\.sequence))
-        batch.sharesPrefixes = sharesPrefixes
+        batch.settings = trainingSettings
+        var optimizer = optimizer
+        optimizer.kind = trainingSettings.optimizer
         if family.harness?.agent != nil { batch = batch.weighingSequencesAlike(under: objective) }
         let (report, outcome) = try await student.learn(fromEpisodes: batch, objective: objective, parameters: optimizer)
         meter.charge(.train)
@@ -149,7 +151,8 @@ extension Workshop {
         // With so large an ε the second moment is negligible, so AdamW becomes gradient descent with step size rate / ε.
         let plain = OptimizerParameters(
             learningRate: rate * Self.plainEpsilon, beta1: 0, beta2: 0, epsilon: Self.plainEpsilon, maximumGradientNorm: .infinity)
-        let batch = TrainingBatch(examples.map(\.sequence))
+        var batch = TrainingBatch(examples.map(\.sequence))
+        batch.settings.frozenShare = trainingSettings.frozenShare
         tally.addTrial(
             try await learner.learn(fromEpisodes: batch, objective: objective, parameters: plain).objective, sequences: examples.count)
         meter.charge(.train)

@@ -53,7 +53,7 @@ public actor Workshop {
 
     /// The time that the generation may take; nil if its settings alone decide.
     nonisolated let timeBudget: TimeBudget?
-    let sharesPrefixes: Bool
+    let trainingSettings: TrainingSettings
     var companions = CompanionShelf()
     /// The model that `teacherAnswers` asks; nil if the run has none.
     public internal(set) var teacher: (any Policy)?
@@ -122,7 +122,8 @@ public actor Workshop {
         earlierLength: Double?, training: TrainingSettings, timeBudget: TimeBudget?, meter: PhaseMeter,
         events: @escaping @Sendable (LoopEvent) -> Void
     ) throws {
-        (sharesPrefixes, self.timeBudget) = (training.sharesPrefixes, timeBudget)
+        trainingSettings = training
+        self.timeBudget = timeBudget
         self.generation = generation
         self.seed = seed
         self.meter = meter

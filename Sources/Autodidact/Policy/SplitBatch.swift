@@ -23,7 +23,7 @@ struct SplitBatch: Objective {
                     mask: sequence.mask.map { Array($0[part.targets]) },
                     behavior: sequence.behavior.map { Logprobs(Array($0.values[part.targets])) })
             })
-        parts.sharesPrefixes = whole.sharesPrefixes
+        parts.settings = whole.settings
         (self.parts, self.whole, self.objective, self.layout) = (parts, whole, objective, layout)
         // Only a loss by tokens is sure not to couple the parts of a sequence.
         isSeparable = objective.isSeparable && objective.surrogate(of: whole) != nil
@@ -116,7 +116,7 @@ extension TrainingBatch {
                 sequence.weight *= mean / Float(max(1, sequence.trainedTokens))
                 return sequence
             })
-        batch.sharesPrefixes = sharesPrefixes
+        batch.settings = settings
         return batch
     }
 }

@@ -74,6 +74,12 @@ public struct OptimizerParameters: Sendable, Hashable, Codable {
     public var weightDecay: Float
     /// Gradients are clipped to this global L2 norm; infinity disables clipping.
     public var maximumGradientNorm: Float
+    /// The optimiser of a local adapter, which comes from the run's settings and is not encoded.
+    package var kind = OptimizerKind.adamW
+
+    private enum CodingKeys: CodingKey {
+        case learningRate, beta1, beta2, epsilon, weightDecay, maximumGradientNorm
+    }
 
     /// Parameters with the usual defaults.
     public init(

@@ -122,7 +122,13 @@ public struct TrainingBatch: Sendable, Hashable {
     public let sequences: [TrainingSequence]
 
     /// Whether a backend may compute a prefix that sequences share once, which changes the gradient's last bits.
-    public var sharesPrefixes = false
+    public var sharesPrefixes: Bool {
+        get { settings.sharesPrefixes }
+        set { settings.sharesPrefixes = newValue }
+    }
+
+    /// How the embedded engine computes the gradient.
+    package var settings = TrainingSettings()
 
     /// A batch of sequences.
     public init(_ sequences: [TrainingSequence]) {

@@ -83,8 +83,11 @@ public struct RunSettings: Sendable, Hashable, Codable {
         }
         try CountLimits.check(maximumTokens, key: "maximumTokens", from: 0, upTo: CountLimits.repetitions)
         try adapter.validate()
-        if precision != .exact && !adapter.isUsed {
-            throw .noEffect(key: "precision", because: "it needs a local model with an adapter; add --set adapter.rank=16, or leave it out")
+        try Self.validate(training, in: "training.")
+        if !adapter.isUsed {
+            let reason = "it needs a local model with an adapter; add --set adapter.rank=16, or leave it out"
+            if precision != .exact { throw .noEffect(key: "precision", because: reason) }
+            try training.refuseAdapterSettings(because: reason)
         }
         try evaluation.validate()
         if evaluation.stopsEarly && generations > 1 {
@@ -152,8 +155,33 @@ public struct TrainingSettings: SettingsGroup {
     @Setting("compute a prefix shared within a batch, such as template and instruction, only once; changes the last bits")
     public var sharesPrefixes = false
 
-    /// Every sequence is computed whole.
+    @Setting("optimiser of a local adapter: adamw, or muon, which learns in fewer steps at about three times the learning rate")
+    package var optimizer = OptimizerKind.adamW
+
+    @Setting("share of the lowest blocks in which a local adapter does not learn, which shortens the backward pass", 0...0.9)
+    package var frozenShare = 0.0
+
+    /// Every sequence is computed whole, and all blocks learn by AdamW.
     public init() {}
+
+    /// Decodes settings of this or an earlier release; keys that were added since keep their defaults.
+    public init(from decoder: any Decoder) throws {
+        let container = try decoder.container(keyedBy: CodingKeys.self)
+        sharesPrefixes = try container.decode(Bool.self, forKey: .sharesPrefixes)
+        _optimizer = try container.decodeIfPresent(Setting<OptimizerKind>.self, forKey: .optimizer) ?? _optimizer
+        frozenShare = try container.decodeIfPresent(Double.self, forKey: .frozenShare) ?? frozenShare
+    }
+
+    /// Rejects the settings that apply only to the factors of a local adapter.
+    package func refuseAdapterSettings(because reason: String) throws(SettingsError) {
+        do { try refuseChanges(of: "optimizer", "frozenShare", because: reason) } catch { throw error.inGroup("training.") }
+    }
+}
+
+/// The values of the setting `training.optimizer`.
+package enum OptimizerKind: String, Sendable, Hashable, Codable, CaseIterable {
+    case adamW = "adamw"
+    case muon
 }
 
 /// The settings that protect other tasks from being forgotten.

@@ -222,6 +222,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     /// - Throws: `EmbeddedPolicyError`, or `CancellationError`, after which no gradients are held, those of earlier batches included.
     public func accumulateGradients(_ batch: TrainingBatch, objective: any Objective) async throws -> ObjectiveReport {
         let scoring = try batch.sequences.map { try scoringSequence($0.context, $0.targets) }
+        if adapter == nil || mix != nil { try batch.settings.refuseAdapterSettings(because: "no factors of an adapter are trained") }
+        trainer.frozenBlocks = Int(batch.settings.frozenShare * Double(layers))
         // The step that follows makes its contents useless, and the activations need the memory.
         sampler.clearPrefixCache()
         do {
@@ -287,13 +289,13 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         return objective.evaluate(batch, policy: logprobs.map { Logprobs($0) })
     }
 
-    /// One AdamW step along the accumulated gradients.
+    /// One optimiser step along the accumulated gradients.
     public func optimizerStep(_ parameters: OptimizerParameters) -> OptimizerReport {
         sampler.clearPrefixCache()
         let settings = AdamW.Settings(
             learningRate: parameters.learningRate, beta1: parameters.beta1, beta2: parameters.beta2, epsilon: parameters.epsilon,
             weightDecay: parameters.weightDecay, maximumNorm: parameters.maximumGradientNorm)
-        let outcome = mix?.step(settings, of: trainer) ?? trainer.step(settings)
+        let outcome = mix?.step(settings, of: trainer) ?? trainer.step(settings, usingMuon: parameters.kind == .muon)
         return OptimizerReport(gradientNorm: outcome.gradientNorm, applied: outcome.applied)
     }
 

@@ -35,7 +35,7 @@ struct RecipePilot {
         var training = 0.0
         if untrained > 0 && !episodes.isEmpty {
             var batch = TrainingBatch(episodes.map { TrainingExample($0).sequence }).splitAtRestarts
-            batch.sharesPrefixes = run.settings.training.sharesPrefixes
+            batch.settings = run.settings.training
             let step = Stopwatch(clock: clock)
             try await SpeedProbe.train(policy, on: batch)
             training = step.seconds * Double(untrained) / Double(episodes.count)

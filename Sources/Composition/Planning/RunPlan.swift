@@ -79,6 +79,7 @@ public struct RunPlan: Sendable, Encodable {
         switch parts[0] {
         case "adapter":
             return place == .service && !run.peerPlaces.contains(.here) || run.writesNotes || !settings.adapter.isUsed && parts[1] != "rank"
+        case "training": return !settings.adapter.isUsed && parts[1] != "sharesPrefixes"
         case "attempts":
             return parts[1] != "count" && (run.form.attempts.count == 1 || parts[1] == "check" && run.form.attempts.feedback != "tests")
         case "judging": return !run.form.judging.enabled && parts[1] != "enabled"

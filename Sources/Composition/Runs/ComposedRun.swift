@@ -144,6 +144,7 @@ package struct ComposedRun: Sendable {
                 key: "backend.mismatch",
                 because: "\(card.slug) uses no importance ratios that could be truncated; choose show or stop")
         }
+        if model.place == .service { try settings.training.refuseAdapterSettings(because: "a service trains all blocks by Adam") }
         if model.place == .service, !peerPlaces.contains(.here), settings.adapter.isUsed {
             throw SettingsError.noEffect(key: "adapter.rank", because: "the adapter at a training service is that of backend.rank")
         }

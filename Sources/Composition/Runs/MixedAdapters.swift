@@ -35,6 +35,7 @@ struct MixedAdapters {
     ///
     /// - Throws: `BadInput` if an adapter does not belong to the model, or the settings describe another adapter than their sum.
     func policy(of model: OpenedModel, settings: RunSettings, cores: Cores) throws -> EmbeddedPolicy {
+        try settings.training.refuseAdapterSettings(because: "only the weights of the mix are trained")
         let adapters = try model.adapters(named)
         let stacked = try AdapterSettings(stacking: adapters.map(\.configuration))
         // Older runs say all-linear instead of listing the layers.

@@ -233,7 +233,9 @@ package struct RunSetup: Sendable {
     private static func paidAnswers(of manifest: RunManifest, host: ProgramHost) throws -> AnswerFile? {
         guard let file = host.paidAnswers, !file.isOpen else { return nil }
         func url(of manifest: RunManifest) throws -> URL {
-            let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, manifest.settings].joined(separator: "\n")
+            // Earlier releases named their files without these settings.
+            let settings = manifest.settings.replacing(#""frozenShare":0,"optimizer":"adamw","#, with: "")
+            let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, settings].joined(separator: "\n")
             return try AnswerFile.url(of: [manifest.model, manifest.teacher ?? ""], on: work)
         }
         // A time limit changes the number of generations, so only files of earlier releases are named by it.

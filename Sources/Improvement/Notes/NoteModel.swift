@@ -24,7 +24,8 @@ struct NoteModel {
     init(_ name: String, request: ImprovementRequest, instruction: String, notebook: Notebook, host: ProgramHost) async throws {
         let own = PromptNotes.settingLines.map(\.key)
         var overrides = request.overrides.filter { key, _ in
-            key.hasPrefix("recipe.") ? own.contains(key) : request.means == .notes || !key.hasPrefix("adapter.")
+            if key.hasPrefix("recipe.") { return own.contains(key) }
+            return request.means == .notes || !["adapter.", "training."].contains(where: key.hasPrefix)
         }
         let named = try await RunTeacher(request.teacher, environment: host.environment)
         host.keepPaidAnswers()

@@ -71,6 +71,12 @@ public final class LowRankAdapter: Sendable {
     /// All matrices, as products use them.
     var factors: [Tensor] { terms.compactMap(\.self).flatMap { [$0.first] + $0.parts.map(\.factor) } }
 
+    /// The offset of a block's factors in `parameters`.
+    func offset(ofBlock layer: Int) -> Int {
+        let lower: [Tensor] = terms.prefix(4 * layer).compactMap(\.self).flatMap { [$0.first] + $0.parts.map(\.factor) }
+        return lower.reduce(0) { $0 + $1.count }
+    }
+
     /// How many numbers an adapter of a model of these sizes has.
     package static func parameterCount(of architecture: Architecture, _ configuration: AdapterConfiguration) -> Int {
         specifications(architecture, configuration).reduce(0) { $0 + $1.count }

@@ -63,6 +63,7 @@ extension Trainer {
 
     private func forwardSharingPrefixes(_ tape: Tape, _ sequences: [ScoringSequence]) -> Tensor {
         tape.activationLimit = activationLimit
+        tape.frozenBlocks = frozenBlocks
         // The last target predicts nothing, so it need not pass through the model.
         let tree = PackedPrefixes(sequences.map { $0.context + $0.targets.dropLast() })
         let predicting = zip(sequences, tree.paths).flatMap { $1.suffix($0.targets.count) }

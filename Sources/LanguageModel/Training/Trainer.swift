@@ -23,6 +23,7 @@ public final class Trainer: Sendable {
     /// The buffer pools of its passes.
     package let pools = PoolStack()
     private let steps = Mutex(0)
+    private let frozen = Mutex(0)
 
     /// Shards of a batch, which cores take without waiting for each other; few enough for long products.
     static let shards = 8
@@ -55,11 +56,28 @@ public final class Trainer: Sendable {
         set { steps.withLock { $0 = newValue } }
     }
 
+    /// The number of an adapter's lower blocks that get no gradient and take no step; their updates still apply.
+    package var frozenBlocks: Int {
+        get { frozen.withLock { $0 } }
+        set {
+            precondition(newValue == 0 || adapter?.layers.indices.contains(newValue) == true, "cannot freeze \(newValue) blocks")
+            frozen.withLock { $0 = newValue }
+        }
+    }
+
     /// One AdamW step along the accumulated gradient, which is then cleared.
     ///
     /// A gradient that is not finite changes nothing.
-    public func step(_ settings: AdamW.Settings) -> AdamW.Outcome {
-        let outcome = optimizer.step(stepCount + 1, gradients: lanes[0].completed(), settings: settings, cores: cores)
+    public func step(_ settings: AdamW.Settings) -> AdamW.Outcome { step(settings, usingMuon: false) }
+
+    /// The same by AdamW or, for an adapter, by Muon.
+    package func step(_ settings: AdamW.Settings, usingMuon: Bool) -> AdamW.Outcome {
+        let gradients = lanes[0].completed()
+        let start = adapter?.offset(ofBlock: frozenBlocks) ?? 0
+        let outcome =
+            usingMuon
+            ? Muon(sharingMomentsWith: optimizer).step(gradients: gradients, from: start, settings: settings, cores: cores)
+            : optimizer.step(stepCount + 1, gradients: gradients, from: start, settings: settings, cores: cores)
         if outcome.applied { stepCount += 1 }
         clearGradients()
         return outcome
@@ -72,6 +90,7 @@ public final class Trainer: Sendable {
 
     func forward(_ tape: Tape, _ sequences: [ScoringSequence]) -> Tensor {
         tape.activationLimit = activationLimit
+        tape.frozenBlocks = frozenBlocks
         // The last target predicts nothing, so it need not pass through the model.
         let packed = PackedSequences(lengths: sequences.map { max($0.count - 1, 1) })
         var tokens: [Int32] = []

@@ -124,7 +124,11 @@ public final class Transformer: Sendable {
                     tape, ofBlock: layer, $0, positions: positions, adapter: adapter, mixes: mixes, rows: wanted, recurrence: recurrence,
                     attend: attend)
             }
-            x_TC = blocks.count - layer > keptBlocks ? tape.checkpoint(x_TC, block) : block(x_TC)
+            if layer < tape.frozenBlocks {
+                x_TC = tape.constant { block(x_TC) }
+            } else {
+                x_TC = blocks.count - layer > keptBlocks ? tape.checkpoint(x_TC, block) : block(x_TC)
+            }
         }
         return normalized(tape, x_TC, finalNorm)
     }

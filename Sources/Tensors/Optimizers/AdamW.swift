@@ -30,6 +30,9 @@ public final class AdamW: Sendable {
             self.weightDecay = weightDecay
             self.maximumNorm = maximumNorm
         }
+
+        /// The factor that clips a gradient of this norm.
+        func clipping(_ norm: Double) -> Float { norm > Double(maximumNorm) ? Float(Double(maximumNorm) / norm) : 1 }
     }
 
     /// The result of one step.
@@ -40,7 +43,7 @@ public final class AdamW: Sendable {
         public let applied: Bool
     }
 
-    private let parameters: Parameters
+    let parameters: Parameters
     private let moments = Mutex<(first: Storage, second: Storage)?>(nil)
 
     /// Zero moments, which take memory from the first step on.
@@ -66,21 +69,20 @@ public final class AdamW: Sendable {
     ///
     /// A gradient that is not finite is refused, not applied.
     public func step(_ step: Int, gradients: Storage, settings: Settings, cores: Cores) -> Outcome {
+        self.step(step, gradients: gradients, from: 0, settings: settings, cores: cores)
+    }
+
+    /// The same for the parameters from offset `start` on.
+    package func step(_ step: Int, gradients: Storage, from start: Int, settings: Settings, cores: Cores) -> Outcome {
         precondition(gradients.count == parameters.count, "\(gradients.count) gradients for \(parameters.count) parameters")
-        // Pieces of a fixed size: neither the sum nor the elementwise update depends on which core takes which.
-        let squares = Mutex([Double](repeating: 0, count: (gradients.count + Self.piece - 1) / Self.piece))
-        cores.forEach((gradients.count + Self.piece - 1) / Self.piece) { index in
-            let first = index * Self.piece
-            let sum = unsafe ck_sum_of_squares(min(Self.piece, gradients.count - first), gradients.base + first)
-            squares.withLock { $0[index] = sum }
-        }
-        let norm = squares.withLock { $0.reduce(0, +).squareRoot() }
+        let norm = Self.norm(of: gradients, cores: cores)
         guard norm.isFinite else { return Outcome(gradientNorm: norm, applied: false) }
-        let scale = norm > Double(settings.maximumNorm) ? Float(Double(settings.maximumNorm) / norm) : 1
+        let scale = settings.clipping(norm)
         let correction1 = 1 - Self.power(settings.beta1, step), correction2 = 1 - Self.power(settings.beta2, step)
         let pieces = self.pieces, (firstMoment, secondMoment) = made()
         cores.forEach(pieces.count) { index in
-            let (range, decays) = pieces[index]
+            let range = pieces[index].range.clamped(to: start..<parameters.count)
+            let decays = pieces[index].decays
             let first = range.lowerBound, decay = decays ? settings.learningRate * settings.weightDecay : 0
             unsafe ck_adamw(
                 range.count, parameters.storage.base + first, gradients.base + first, firstMoment.base + first, secondMoment.base + first,
@@ -88,6 +90,17 @@ public final class AdamW: Sendable {
         }
         parameters.didChange()
         return Outcome(gradientNorm: norm, applied: true)
+    }
+
+    static func norm(of gradients: Storage, cores: Cores) -> Double {
+        // Pieces of a fixed size: neither the sum nor the elementwise update depends on which core takes which.
+        let squares = Mutex([Double](repeating: 0, count: (gradients.count + Self.piece - 1) / Self.piece))
+        cores.forEach((gradients.count + Self.piece - 1) / Self.piece) { index in
+            let first = index * Self.piece
+            let sum = unsafe ck_sum_of_squares(min(Self.piece, gradients.count - first), gradients.base + first)
+            squares.withLock { $0[index] = sum }
+        }
+        return squares.withLock { $0.reduce(0, +).squareRoot() }
     }
 
     private static let piece = 1 << 17

@@ -236,8 +236,8 @@ extension TinkerConnection {
 
     /// The error for a failed result; SkyRL-tx says "Model … not loaded" of a model that it had before a restart.
     private func failure(_ said: String, at place: String) -> TinkerError {
-        said.hasPrefix("Model ") && said.hasSuffix(" not loaded")
-            ? .forgotten(url: place, what: "m" + said.dropFirst().dropLast(" not loaded".count)) : .failed(url: place, said: said)
+        guard let match = said.prefixMatch(of: /Model (\S+) not loaded/) else { return .failed(url: place, said: said) }
+        return .forgotten(url: place, what: "model \(match.1)")
     }
 }
 
