@@ -183,7 +183,7 @@ struct StagePlanner: Sendable {
         guard usesMuon(seconds: seconds) else { return ["recipe.learningRate": rate(2 * share.squareRoot())] }
         return [
             "training.optimizer": OptimizerKind.muon.rawValue, "training.frozenShare": "0.4",
-            "recipe.learningRate": rate(10 * share.squareRoot()),
+            "recipe.learningRate": rate(8 * share.squareRoot()),
         ]
     }
 

@@ -217,7 +217,7 @@ struct StagePlannerTests {
             let all = try planner.next(after: [], left: 300, gateSpent: 0).get().settings
             return ["training.optimizer", "training.frozenShare", "recipe.sequencesPerStep", "recipe.learningRate"].compactMap { all[$0] }
         }
-        #expect(try settings() == ["muon", "0.4", "8", "0.01"])
+        #expect(try settings() == ["muon", "0.4", "8", "0.008"])
         #expect(try settings(overrides: ["training.optimizer": "muon", "recipe.learningRate": "0.01"]).first == "muon")
         let others: [[String]] = try [
             settings(given: 20), settings(unlabelled: 500), settings(.queries), settings(overrides: ["recipe.learningRate": "0.01"]),
