@@ -158,7 +158,7 @@ public struct TrainingSettings: SettingsGroup {
     @Setting("optimiser of a local adapter: adamw, or muon, which learns in fewer steps at about three times the learning rate")
     package var optimizer = OptimizerKind.adamW
 
-    @Setting("share of the lowest blocks in which a local adapter does not learn, which shortens the backward pass", 0...0.9)
+    @Setting("share of the lowest blocks, rounded down, in which a local adapter does not learn; shortens the backward pass", 0...0.9)
     package var frozenShare = 0.0
 
     /// Every sequence is computed whole, and all blocks learn by AdamW.
@@ -174,6 +174,7 @@ public struct TrainingSettings: SettingsGroup {
 
     /// Rejects the settings that apply only to the factors of a local adapter.
     package func refuseAdapterSettings(because reason: String) throws(SettingsError) {
+        guard optimizer != .adamW || frozenShare > 0 else { return }
         do { try refuseChanges(of: "optimizer", "frozenShare", because: reason) } catch { throw error.inGroup("training.") }
     }
 }

@@ -69,13 +69,17 @@ public final class LowRankAdapter: Sendable {
     var terms: [LowRankTerm?] { layers.flatMap { [$0.queryKeyValue, $0.attentionOutput, $0.gateUp, $0.down] } + [head] }
 
     /// All matrices, as products use them.
-    var factors: [Tensor] { terms.compactMap(\.self).flatMap { [$0.first] + $0.parts.map(\.factor) } }
+    var factors: [Tensor] { Self.factors(of: terms[...]) }
+
+    /// The first of `factors`: those of the blocks below one.
+    func factors(belowBlock layer: Int) -> [Tensor] { Self.factors(of: terms.prefix(4 * layer)) }
+
+    private static func factors(of terms: ArraySlice<LowRankTerm?>) -> [Tensor] {
+        terms.compactMap(\.self).flatMap { [$0.first] + $0.parts.map(\.factor) }
+    }
 
     /// The offset of a block's factors in `parameters`.
-    func offset(ofBlock layer: Int) -> Int {
-        let lower: [Tensor] = terms.prefix(4 * layer).compactMap(\.self).flatMap { [$0.first] + $0.parts.map(\.factor) }
-        return lower.reduce(0) { $0 + $1.count }
-    }
+    func offset(ofBlock layer: Int) -> Int { factors(belowBlock: layer).reduce(0) { $0 + $1.count } }
 
     /// How many numbers an adapter of a model of these sizes has.
     package static func parameterCount(of architecture: Architecture, _ configuration: AdapterConfiguration) -> Int {

@@ -160,8 +160,10 @@ extension Trainer {
     /// Renews the packed copies of all weights that change.
     func prepare(forBackward: Bool) {
         transformer.prepare(cores: cores, forBackward: forBackward)
-        guard let factors = adapter?.factors else { return }
-        cores.forEach(factors.count) { factors[$0].pack(forBackward: forBackward) }
+        guard let adapter else { return }
+        let factors = adapter.factors
+        let frozenCount = adapter.factors(belowBlock: frozenBlocks).count
+        cores.forEach(factors.count) { factors[$0].pack(forBackward: forBackward && $0 >= frozenCount) }
     }
 
     /// Whether a shard keeps its logits for its backward pass, which changes no bit if the head is frozen and a row's bits are its own.

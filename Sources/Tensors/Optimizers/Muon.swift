@@ -7,7 +7,7 @@ import CKernels
 package struct Muon: Sendable {
     private let state: AdamW
 
-    /// The decay of the momentum; the usual 0.9 learns more slowly in a few hundred steps.
+    /// The decay of the momentum; the usual 0.9 learned more slowly in a trial of 48 steps.
     static let momentum: Float = 0.7
     /// The root mean square of an update at learning rate 1, which is about that of AdamW.
     static let updateSize: Float = 0.25
@@ -22,14 +22,14 @@ package struct Muon: Sendable {
         let norm = AdamW.norm(of: gradients, cores: cores)
         guard norm.isFinite else { return AdamW.Outcome(gradientNorm: norm, applied: false) }
         let specifications = state.parameters.specifications
-        let offsets: [Int] = specifications.reduce(into: [0]) { $0.append($0[$0.count - 1] + $1.count) }
         let pools = PoolStack()
         cores.forEach(specifications.count) { index in
-            guard offsets[index] >= start else { return }
+            let matrix = specifications[index]
+            let offset = state.parameters.offset(of: matrix.name)
+            guard offset >= start else { return }
             pools.lending { pool in
-                move(
-                    specifications[index], at: offsets[index], gradients: gradients, scale: settings.clipping(norm), settings: settings,
-                    on: Tape(recording: false, pool: pool))
+                let tape = Tape(recording: false, pool: pool)
+                move(matrix, at: offset, gradients: gradients, scale: settings.clipping(norm), settings: settings, on: tape)
             }
         }
         state.parameters.didChange()

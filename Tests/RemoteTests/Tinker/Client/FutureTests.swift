@@ -51,10 +51,12 @@ struct FutureTests {
                 == .failed(url: "http://127.0.0.1:8000/api/v1/create_model", said: "fault"))
     }
 
-    @Test("of a model that the service had before it was started again say that it is forgotten")
-    func notLoaded() async throws {
+    @Test(
+        "of a model that the service had before it was started again say that it is forgotten",
+        arguments: ["Model model_7 not loaded", "Model model_7 not loaded (likely stale request)"])
+    func notLoaded(message: String) async throws {
         let world = FakeWorld()
-        world.transport.rewrite { _ in Data(#"{"error":"Model model_7 not loaded (likely stale request)","status":"failed"}"#.utf8) }
+        world.transport.rewrite { _ in Data(#"{"error":"\#(message)","status":"failed"}"#.utf8) }
         let error = await #expect(throws: TinkerError.self) { try await world.connection.perform(adapter) }
         #expect(error == .forgotten(url: "http://127.0.0.1:8000/api/v1/create_model", what: "model model_7"))
         #expect(error?.description.contains("resume the run") == true)
