@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import Remote
 import TaskLibrary
 import Tensors
 import Texts
@@ -102,7 +103,8 @@ struct RowCosts: Sendable, Hashable {
         guard let first = all.first else {
             throw BadInput("no training row fits into the context of model '\(policy.name)'; take another --model")
         }
-        let shared = all.map { first.context.commonPrefixCount(with: $0.context) }.min() ?? 0
+        // A service computes each sequence whole.
+        let shared: Int = policy is TinkerPolicy ? 0 : all.map { first.context.commonPrefixCount(with: $0.context) }.min() ?? 0
         func tokens(_ sequences: [ScoredSequence]) -> Double {
             Double(sequences.reduce(0) { $0 + $1.context.count - shared + $1.targets.count })
         }

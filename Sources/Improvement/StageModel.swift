@@ -91,7 +91,8 @@ struct StageModel {
         }
         (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
         self.precision = try precision(withAdapter: hasAdapter)
-        defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter)
+        let statedBatch: Int? = overrides["recipe.sequencesPerStep"].flatMap { Int($0) }
+        defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter, statedBatch: statedBatch)
         isAdapted = hasAdapter || ModelName.isRemote(name)
         if case .stored(let run, let store)? = start { try await model.policy.restoreIncumbent(of: run.id, in: store) }
         base = try await trained.policy.snapshot()

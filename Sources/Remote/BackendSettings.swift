@@ -54,7 +54,7 @@ public struct BackendSettings: SettingsGroup {
     @Setting("service: whether to use its built-in losses if a probe confirms them, which saves one pass per step")
     public var builtInLosses = true
     /// Whether adapters stay loaded at the service after use.
-    @Setting("service: whether adapters stay loaded after use, as clusters of SkyRL-tx 0.3.0 need")
+    @Setting("service: whether adapters stay loaded after use, as JAX clusters of SkyRL need")
     public var keepsAdapters = false
 
     /// The defaults.

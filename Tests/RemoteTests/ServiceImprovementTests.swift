@@ -40,8 +40,9 @@ struct ServiceImprovementTests {
         let rows = (0..<160).map { "\($0)\(["B,c", "C,d", "D,b"][$0 % 3])\n" }
         try Data(("text,answer\n" + rows.joined()).utf8).write(to: file)
 
-        var traits = FakeTraits.plain
+        var traits = kind == .labels ? FakeTraits.plain : .transitional
         traits.looks = 0
+        traits.clipsGradients = true
         let (service, store) = (FakeService(traits), try RunStore(folder: folder.appendingPathComponent("store")))
         let result = try await FakeTinkerServer(service: service, faults: FaultPlan()).serving { url in
             // The limit is never reached: the stage ends after its planned steps.

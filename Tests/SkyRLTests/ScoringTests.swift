@@ -57,7 +57,7 @@ extension SkyRLTests {
         func traits() async throws {
             let traits = try await SkyRL.freshPolicy().traits
             #expect(traits.divisor == LossDivisor(perPosition: true, across: .sequences, scope: .step))
-            #expect(!traits.deduplicatesRequests && !traits.clipsGradients)
+            #expect(traits.deduplicatesRequests && !traits.clipsGradients)
             #expect(traits.readsPrompts && traits.repeatsSamples && traits.reportsOwnDistribution)
             // Its PPO is PPO; where that is not clearly measured, as on this small model, it is not used.
             #expect(traits.builtIns.crossEntropy == nil && [nil, traits.divisor].contains(traits.builtIns.ppo))

@@ -118,7 +118,7 @@ enum SkyRL {
 }
 
 /// All that is tried on the service, one after the other: it has one engine, and one of the tests ends it.
-@Suite("SkyRL-tx", .serialized, .enabled(if: SkyRL.name != nil, SkyRL.reason))
+@Suite("SkyRL", .serialized, .enabled(if: SkyRL.name != nil, SkyRL.reason))
 struct SkyRLTests {}
 
 /// The clocks of this machine.

@@ -27,10 +27,12 @@ package struct TrainingDefaults: Sendable, Hashable {
     }
 
     /// The defaults for a policy that was opened with an adapter, or without one.
-    package init(for policy: any Policy, hasAdapter: Bool) {
+    ///
+    /// - Parameter statedBatch: The user's batch, on which the plan for a service then rests.
+    package init(for policy: any Policy, hasAdapter: Bool, statedBatch: Int? = nil) {
         guard let embedded = policy as? EmbeddedPolicy else {
             // A training service has its own adapter, and each step costs a round trip.
-            self.init(settings: [:], rate: 4e-4, batch: 32)
+            self.init(settings: [:], rate: 4e-4, batch: statedBatch ?? 32)
             return
         }
         let width = Double(embedded.model.transformer.architecture.width)

@@ -1,6 +1,6 @@
 /// The divisor that a service applies to its losses, although the API calls them sums.
 ///
-/// SkyRL-tx 0.3.0 on JAX takes the mean over each sequence's positions and over all sequences of a step; other services sum. Which it is
+/// SkyRL on JAX takes the mean over each sequence's positions and over all sequences of a step; other services sum. Which it is
 /// gets measured at connection, never assumed.
 struct LossDivisor: Sendable, Hashable, Codable {
     /// The size of a batch.

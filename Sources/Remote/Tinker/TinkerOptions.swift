@@ -23,7 +23,7 @@ public struct TinkerOptions: Sendable, Hashable, Codable {
     /// Whether objectives that the service computes itself are left to it, which saves a pass a step
     /// and costs some measuring at connection.
     public var usesBuiltInLosses: Bool
-    /// Whether adapters stay loaded after use: a cluster of SkyRL-tx 0.3.0 breaks if one is unloaded, because only its first process is
+    /// Whether adapters stay loaded after use: a JAX cluster of SkyRL breaks if one is unloaded, because only its first process is
     /// notified.
     public var keepsAdapters: Bool
 

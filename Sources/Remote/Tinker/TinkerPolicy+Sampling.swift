@@ -164,7 +164,7 @@ extension TinkerPolicy {
 
     /// Pushes the current weights to the sampler, and verifies that it serves them.
     ///
-    /// A path is never sampled from again once the model has changed: SkyRL-tx 0.3.0 loads the sampled weights into the slot in which the
+    /// A path is never sampled from again once the model has changed: SkyRL loads the sampled weights into the slot in which the
     /// model is trained.
     func serve() async throws -> ServedWeights {
         if let served, served.lineage == lineage { return served }

@@ -279,19 +279,13 @@ extension TinkerPolicy {
         let wasInDoubt = doubt != nil
         doubt = "a saved state was being loaded"
         (accumulated, isFinite, served) = ([], true, nil)
-        // A current service loads into a new model. It also waits for every request number, so the old model may be stuck at a lost one.
-        if wasInDoubt, session.connection.dialect == .legacy {
-            let adam = OptimStep.Adam(learningRate: 0, beta1: 0.9, beta2: 0.95, eps: 1e-8, weightDecay: 0, gradClipNorm: 0)
-            do { _ = try await model.step(adam, isDeduplicated: true) } catch let error as TinkerError {
-                // A model that has no gradients may refuse it.
-                guard error.isAboutRequest else { throw error }
-            }
-        }
+        // Later dialects load into a new model. Their services may also wait for every request number, and be stuck at a lost one.
+        if wasInDoubt, session.connection.dialect == .legacy { try await model.clearGradients() }
         try await body()
     }
 
     private func loadWhole(_ path: String) async throws {
-        if try await model.load(path, optimizer: true) { return }
+        if session.connection.dialect == .legacy, try await model.load(path, optimizer: true) { return }
         try await loadIntoNew(path, optimizer: true)
     }
 

@@ -132,7 +132,7 @@ struct AdapterFolder {
     /// The service that it is from, for messages.
     let url: String
 
-    /// Reads both files, and adds the target modules if the configuration lacks them: SkyRL-tx 0.3.0 leaves them out, and
+    /// Reads both files, and adds the target modules if the configuration lacks them: SkyRL leaves them out, and
     /// PEFT would take only some.
     ///
     /// - Throws: `TinkerError.unreadable` if the files are not an adapter.

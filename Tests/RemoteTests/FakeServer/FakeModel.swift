@@ -24,7 +24,7 @@ struct FakeModel {
     }
 
     /// The gradient of one sequence, not yet divided.
-    private struct Contribution {
+    struct Contribution {
         let positions: Int
         let request: LossDivisor.Extent
         let gradient: [Float]
@@ -35,7 +35,7 @@ struct FakeModel {
     private(set) var steps = 0
     /// Requests about it so far.
     var requests = 0
-    private var contributions: [Contribution] = []
+    var contributions: [Contribution] = []
 
     /// The logprobs at all positions.
     func logprobs(_ datum: Datum) -> [Float] {

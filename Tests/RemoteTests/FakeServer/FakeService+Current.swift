@@ -3,7 +3,7 @@ import Foundation
 
 @testable import Remote
 
-/// A service that reads only the forms of the Tinker SDK 0.43. It converts them and computes like any other.
+/// The services that read protobuf. They convert it and compute like any other.
 extension FakeService {
     func answerCurrent(_ path: String, _ body: Data, _ head: RequestHeaders, _ state: inout State) throws -> Reply {
         if path == "client/config" { return try .fake(["pjwt_auth_enabled": true]) }
@@ -40,6 +40,29 @@ extension FakeService {
             request.modelPath = id
             return try sample(request, &state)
         case RetrieveFuture.path: return try result(try answer(path, body, &state), accepting: head.accept)
+        default: return try answer(path, body, &state)
+        }
+    }
+
+    func answerTransitional(_ path: String, _ body: Data, _ head: RequestHeaders, _ state: inout State) throws -> Reply {
+        switch path {
+        case "client/config": return try .fake(["pjwt_auth_enabled": false])
+        case Forward.path: throw FakeRefusal(status: 404, detail: "Not Found")
+        case ForwardBackward.path:
+            guard head.contentType == RequestHeaders.protobuf else { throw FakeRefusal(status: 415, detail: "Unsupported Media Type") }
+            return try pass(ProtobufMessage([UInt8](body)[...], name: "request"), &state)
+        case LoadWeights.path where !String(decoding: body, as: UTF8.self).contains("model_id"):
+            return Reply(status: 422, body: Data(#"{"detail":[{"type":"missing","loc":["body","model_id"],"msg":"Field required"}]}"#.utf8))
+        case UnloadModel.path:
+            let request: UnloadModel = try read(body)
+            state.freeSlots.append(state.models[request.modelID]?.contributions ?? [])
+            return try unload(request, &state)
+        case CreateModel.path:
+            let reply = try answer(path, body, &state)
+            let inherited = state.freeSlots.popLast() ?? []
+            state.models["model_\(state.modelCount)"]?.contributions = inherited
+            return reply
+        case RetrieveFuture.path: return try result(try answer(path, body, &state), accepting: RequestHeaders.protobuf)
         default: return try answer(path, body, &state)
         }
     }

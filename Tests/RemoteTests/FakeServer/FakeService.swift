@@ -10,6 +10,8 @@ final class FakeService: Sendable {
         var models: [String: FakeModel] = [:]
         var modelCount = 0
         var unloaded: [String] = []
+        /// The gradients of unloaded models, which new ones inherit at SkyRL 0.5.0.
+        var freeSlots: [[FakeModel.Contribution]] = []
         var futures: [String: (reply: Reply, looks: Int)] = [:]
         /// The futures of numbered requests.
         var issued: [Numbered: (future: APIFuture, body: Data)] = [:]
@@ -63,8 +65,11 @@ final class FakeService: Sendable {
     func answer(_ path: String, _ body: Data?, _ head: RequestHeaders) -> Reply {
         do {
             return try state.withLock { state in
-                guard traits.dialect == .current else { return try answer(path, body ?? Data(), &state) }
-                return try answerCurrent(path, body ?? Data(), head, &state)
+                switch traits.dialect {
+                case .current: try answerCurrent(path, body ?? Data(), head, &state)
+                case .transitional: try answerTransitional(path, body ?? Data(), head, &state)
+                case .legacy: try answer(path, body ?? Data(), &state)
+                }
             }
         } catch let refusal as FakeRefusal {
             return .fake(refusal.status, ["detail": refusal.detail])

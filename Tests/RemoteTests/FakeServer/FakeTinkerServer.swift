@@ -51,24 +51,25 @@ private struct FakeResponder: Sendable {
         }
         let body = try await request.body.collect(upTo: Self.bodyBytes)
         let data = request.head.method == .get ? nil : Data(body)
+        let head = RequestHeaders(contentType: request.head.headerFields[.contentType] ?? RequestHeaders.json)
         switch server.faults.next(path) {
-        case nil: return response(service.answer(path, data))
+        case nil: return response(service.answer(path, data, head))
         case .status(let status, let retryAfter):
             return response(Reply(status: status, retryAfter: retryAfter, body: Data(#"{"detail":"fault"}"#.utf8)))
         case .bare(let status): return response(Reply(status: status, body: Data()))
         case .cutBefore: return cut
         case .cutAfter:
-            _ = service.answer(path, data)
+            _ = service.answer(path, data, head)
             return cut
         case .twice:
-            _ = service.answer(path, data)
-            return response(service.answer(path, data))
+            _ = service.answer(path, data, head)
+            return response(service.answer(path, data, head))
         case .garbled:
-            let reply = service.answer(path, data)
+            let reply = service.answer(path, data, head)
             return response(Reply(status: reply.status, body: reply.body.prefix(reply.body.count / 2)))
         case .stall:
             await server.faults.hold()
-            return response(service.answer(path, data))
+            return response(service.answer(path, data, head))
         case .unreached, .stallAfter, .previous, .notFinite:
             // What needs the service's side is tested without sockets.
             throw FakeRefusal(status: 0, detail: "not a fault of this server")
@@ -76,7 +77,7 @@ private struct FakeResponder: Sendable {
     }
 
     private func response(_ reply: Reply) -> Response {
-        var headers: HTTPFields = [.contentType: "application/json"]
+        var headers: HTTPFields = [.contentType: reply.headers["content-type"] ?? RequestHeaders.json]
         if let wait = reply.retryAfter { headers[.retryAfter] = "\(wait / .seconds(1))" }
         // A redirection that a client must not follow with its key.
         if (300...399).contains(reply.status) { headers[.location] = reply.location ?? "http://127.0.0.1:1/elsewhere" }

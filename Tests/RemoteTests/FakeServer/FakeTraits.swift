@@ -53,4 +53,8 @@ struct FakeTraits: Sendable, Hashable {
     static let skyRL = FakeTraits(
         divisor: LossDivisor(perPosition: true, across: .sequences, scope: .step), deduplicatesRequests: false,
         loadsWeightsAlone: false, clipsGradients: false, dividesByWeights: true)
+
+    /// As SkyRL 0.5.0 on JAX.
+    static let transitional = FakeTraits(
+        divisor: skyRL.divisor, loadsInPlace: false, clipsGradients: false, dividesByWeights: true, dialect: .transitional)
 }

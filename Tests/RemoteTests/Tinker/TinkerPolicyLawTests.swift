@@ -14,7 +14,7 @@ struct TinkerPolicyLawTests {
         (silent.prompts, silent.looks) = (.never, 0)
         var drawn = FakeTraits.plain
         (drawn.reportsDrawn, drawn.prompts) = (true, .fromFirst)
-        return [.plain, .skyRL, newModels, silent, drawn, .current]
+        return [.plain, .skyRL, newModels, silent, drawn, .current, .transitional]
     }()
 
     @Test("hold for services of each kind", arguments: kinds.indices)

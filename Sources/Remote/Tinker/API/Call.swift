@@ -13,7 +13,7 @@ protocol Call: Encodable, Sendable {
 
     /// The path in a dialect.
     static func path(in dialect: Dialect) -> String
-    /// The body in the current dialect; nil if that is JSON too.
+    /// The body in the dialects that use protobuf; nil if that is JSON too.
     func protobuf() throws(TinkerError) -> Data?
 }
 
@@ -112,7 +112,7 @@ struct CreateSession: Call, Decodable, Hashable {
     }
 }
 
-/// Says that the client is still there; SkyRL-tx unloads a session's models 300 seconds after the last one.
+/// Says that the client is still there; SkyRL unloads a session's models 300 seconds after the last one.
 struct SessionHeartbeat: Call, Decodable, Hashable {
     static let path = "session_heartbeat"
     var idempotency: Idempotency { .idempotent }
@@ -134,7 +134,7 @@ struct ServerCapabilities: Codable, Sendable, Hashable {
 
     struct Model: Codable, Sendable, Hashable {
         let modelName: String?
-        /// Tokens; SkyRL-tx does not say.
+        /// Tokens; SkyRL does not say.
         let maxContextLength: Int?
         /// Whether adapters of it can be trained, and sampled from; nil if the service does not say.
         var trainable: Bool?
@@ -217,7 +217,7 @@ struct UnloadModel: QueuedCall, Decodable, Hashable {
 
 /// Saves weights in the export format, under an unused name.
 ///
-/// The SDK 0.43 calls it; to SkyRL-tx 0.3.0 it is an unknown path, and the weights that it saves for its sampler can be fetched instead.
+/// The SDK 0.43 calls it; to SkyRL it is an unknown path, and the weights that it saves for its sampler can be fetched instead.
 struct SaveWeightsExternal: QueuedCall, Decodable, Hashable {
     static let path = "save_weights_external"
     /// The least that services allow: an hour, which is enough to fetch it.

@@ -17,7 +17,7 @@ enum ProtobufElement: Int {
 
 extension Forward {
     /// The current API has one path for both passes.
-    static func path(in dialect: Dialect) -> String { dialect == .current ? ForwardBackward.path : path }
+    static func path(in dialect: Dialect) -> String { dialect.usesProtobuf ? ForwardBackward.path : path }
 
     func protobuf() throws(TinkerError) -> Data? { try input.protobuf(modelID: modelID, seqID: seqID, isForwardOnly: true) }
 }

@@ -250,9 +250,9 @@ struct CreateModelFromWeights: QueuedCall, Decodable, Hashable {
     }
 }
 
-/// Loads a checkpoint of `SaveWeights` into an existing model; legacy dialect only.
+/// Loads a checkpoint of `SaveWeights` into an existing model; not in the current dialect.
 ///
-/// Later versions of SkyRL allow it as a model's first request alone and answer 400 to any later one; SkyRL-tx 0.3.0 allows it always,
+/// SkyRL 0.5.0 allows it as a model's first request alone and answers 400 to any later one; SkyRL-tx 0.3.0 allows it always,
 /// and takes the optimiser regardless of `optimizer`.
 struct LoadWeights: QueuedCall, Decodable, Hashable {
     static let path = "load_weights"
@@ -375,9 +375,9 @@ struct Sample: QueuedCall, Decodable, Hashable {
     /// Every field but the seed is always sent: services differ in their defaults for missing ones.
     struct Params: Codable, Sendable, Hashable {
         let maxTokens: Int
-        /// Sample i of a request draws from seed + i (SkyRL-tx); nil lets the service draw.
+        /// Sample i of a request draws from seed + i (SkyRL); nil lets the service draw.
         let seed: Int?
-        /// Token ids; SkyRL-tx takes ids or texts, never both.
+        /// Token ids; SkyRL takes ids or texts, never both.
         let stop: [TokenID]
         /// 0 is greedy.
         let temperature: Float
@@ -429,7 +429,7 @@ struct Sample: QueuedCall, Decodable, Hashable {
         }
 
         let sequences: [Sequence]
-        /// Of the prompt's tokens: from the second on (SkyRL-tx), or from the first on with null for it (the SDK).
+        /// Of the prompt's tokens: from the second on (SkyRL), or from the first on with null for it (the SDK).
         let promptLogprobs: [Float?]?
 
         enum CodingKeys: String, CodingKey {

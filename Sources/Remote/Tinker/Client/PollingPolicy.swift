@@ -1,6 +1,6 @@
 /// Decides the next action after each poll of a queued request: a pure value.
 ///
-/// 408 and a wait that ran out mean that the request still waits or runs. 410 and 404 mean that its result is lost. 400 is how SkyRL-tx
+/// 408 and a wait that ran out mean that the request still waits or runs. 410 and 404 mean that its result is lost. 400 is how SkyRL
 /// reports a request that failed. Any other failure is retried, since polling changes nothing.
 struct PollingPolicy: Sendable {
     /// The next action.

@@ -61,6 +61,15 @@ final class RemoteModel: Sendable {
         return try await connection.perform(request, isDeduplicated: isDeduplicated)
     }
 
+    /// Drops the gradients by a step of length 0, which changes the optimiser's moments.
+    func clearGradients() async throws {
+        let adam = OptimStep.Adam(learningRate: 0, beta1: 0.9, beta2: 0.95, eps: 1e-8, weightDecay: 0, gradClipNorm: 0)
+        do { _ = try await step(adam, isDeduplicated: true) } catch let error as TinkerError {
+            // A model that has no gradients may refuse it.
+            guard error.isAboutRequest else { throw error }
+        }
+    }
+
     /// Whether the service deduplicates requests by `seq_id`, tested by sending the same step of length 0 twice.
     func deduplicatesRequests(_ adam: OptimStep.Adam) async throws -> Bool {
         let request = numbered { OptimStep(modelID: id, adam: adam, seqID: $0) }
@@ -159,7 +168,6 @@ final class RemoteModel: Sendable {
 
     /// Loads a saved state; false if the service allows that only for new models.
     func load(_ path: String, optimizer: Bool) async throws -> Bool {
-        guard connection.dialect == .legacy else { return false }
         try session.check()
         let request = numbered { LoadWeights(modelID: id, path: path, optimizer: optimizer, seqID: $0) }
         do {

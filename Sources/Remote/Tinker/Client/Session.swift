@@ -43,6 +43,11 @@ struct Session: Sendable {
 
     /// Creates an adapter; released ones are unloaded first, unless they are to be kept.
     func model(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
+        if connection.dialect == .transitional && !keepsAdapters { try await clearNextSlot(adapter) }
+        return try await create(adapter)
+    }
+
+    private func create(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
         try check()
         try await unloadReleased()
         let request = CreateModel(
@@ -53,12 +58,13 @@ struct Session: Sendable {
     /// Makes an adapter that holds a saved state.
     func model(_ adapter: CreateModel.LoRA, loading path: String, optimizer: Bool) async throws -> RemoteModel {
         guard connection.dialect == .current else {
-            let model = try await model(adapter)
-            guard try await model.load(path, optimizer: optimizer) else {
-                throw TinkerError.unsupported(
-                    url: address.url, what: "loading of saved weights into a new model", remedy: "check its version")
+            // If a response is lost, the retry is no longer the model's first request, so a second model is tried.
+            for _ in 0..<2 {
+                let model = try await model(adapter)
+                if try await model.load(path, optimizer: optimizer) { return model }
+                try await model.unload()
             }
-            return model
+            throw TinkerError.unsupported(url: address.url, what: "loading of saved weights into a new model", remedy: "check its version")
         }
         try check()
         try await unloadReleased()
@@ -66,9 +72,18 @@ struct Session: Sendable {
         return RemoteModel(id: try await connection.perform(request).modelID ?? request.modelID, session: self)
     }
 
+    /// Clears the gradients that a killed client may have left in the first free slot, which SkyRL would add to the next adapter's.
+    ///
+    /// That adapter cannot do it: loading must be its first request, and a later step would change the loaded moments.
+    private func clearNextSlot(_ adapter: CreateModel.LoRA) async throws {
+        let scratch = try await create(adapter)
+        try await scratch.clearGradients()
+        try await scratch.unload()
+    }
+
     /// The model of a policy whose first act is to load a state; none is created if loading creates its own.
     func modelBeforeLoading(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
-        connection.dialect == .current ? RemoteModel(absentFrom: self) : try await model(adapter)
+        connection.dialect == .legacy ? try await model(adapter) : RemoteModel(absentFrom: self)
     }
 
     /// The number of the session's next sampling session, from 0.

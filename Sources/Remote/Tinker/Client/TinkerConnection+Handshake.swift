@@ -6,8 +6,13 @@ import Synchronization
 enum Dialect: Sendable, Hashable {
     /// The forms of the SDK 0.43: passes and samples as protobuf, sampling sessions, and `load_weights` that creates its model.
     case current
-    /// The forms that SkyRL reads: JSON only, a path of its own for forward passes, and `load_weights` into an existing model.
+    /// The forms of SkyRL 0.5.0: passes and samples as protobuf, but `load_weights` as the first request of an existing model.
+    case transitional
+    /// The forms of SkyRL-tx 0.3.0: JSON only, a path of its own for forward passes, and `load_weights` into an existing model.
     case legacy
+
+    /// Whether passes, and the results of passes and samples, are sent as protobuf.
+    var usesProtobuf: Bool { self != .legacy }
 }
 
 /// The terms that a connection has negotiated with its service.
@@ -57,15 +62,19 @@ extension TinkerConnection {
     }
 
     /// Finds out which forms the service reads, with requests that change nothing.
-    ///
-    /// A service is current if it has a path that only the current SDK calls, or lacks the path that only older ones call. Trying a
-    /// protobuf pass would not do: SkyRL 0.3.0 does not read it, and later versions read it but lack other current forms.
     func detectDialect() async throws {
+        let found = try await serviceDialect()
+        negotiation.terms.withLock { $0.dialect = found }
+    }
+
+    private func serviceDialect() async throws -> Dialect {
         let version = try encoded(["sdk_version": Self.sdkVersion])
-        var isCurrent = try await reply("client/dynamic_config", body: version, isIdempotent: true).status == 200
-        // A service that has the path refuses the empty request as invalid.
-        if !isCurrent { isCurrent = try await reply(Forward.path, body: Data("{}".utf8), isIdempotent: true).isUnknownPath }
-        negotiation.terms.withLock { $0.dialect = isCurrent ? .current : .legacy }
+        if try await reply("client/dynamic_config", body: version, isIdempotent: true).status == 200 { return .current }
+        // A service that has a path refuses an empty request as invalid, and names the missing fields.
+        let empty = Data("{}".utf8)
+        guard try await reply(Forward.path, body: empty, isIdempotent: true).isUnknownPath else { return .legacy }
+        let refusal = try await reply(LoadWeights.path, body: empty, isIdempotent: true)
+        return String(decoding: refusal.body, as: UTF8.self).contains(#""model_id""#) ? .transitional : .current
     }
 }
 

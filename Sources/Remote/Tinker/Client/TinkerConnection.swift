@@ -24,7 +24,7 @@ struct TinkerConnection: Sendable {
     func ask<Request: Call>(_ request: Request, isDeduplicated: Bool = false) async throws -> Request.Answer {
         let isIdempotent = request.idempotency != .numbered || isDeduplicated
         let path = Request.path(in: dialect)
-        let protobuf = dialect == .current ? try request.protobuf() : nil
+        let protobuf = dialect.usesProtobuf ? try request.protobuf() : nil
         let head = RequestHeaders(contentType: protobuf == nil ? RequestHeaders.json : RequestHeaders.protobuf)
         let reply = try await reply(path, body: try protobuf ?? encoded(request), head: head, isIdempotent: isIdempotent)
         return try read(Request.Answer.self, from: reply, of: path)
@@ -175,7 +175,7 @@ extension TinkerConnection {
         of request: Request, promised future: APIFuture, isDeduplicated: Bool = false, renumbered: (Request) -> Request = { $0 }
     ) async throws -> Request.Outcome {
         let path = Request.path(in: dialect)
-        let type = dialect == .current && Request.Outcome.self is any ProtobufResult.Type ? RequestHeaders.protobuf : RequestHeaders.json
+        let type = dialect.usesProtobuf && Request.Outcome.self is any ProtobufResult.Type ? RequestHeaders.protobuf : RequestHeaders.json
         var future = future
         for isLast in [false, true] {
             if let reply = try await result(of: future, for: path, accepting: type) {
@@ -234,7 +234,7 @@ extension TinkerConnection {
         if isNews { pacing.tell("waiting for \(url.shown), which has paused a request: \((state.reason ?? known[queue] ?? queue).shown)") }
     }
 
-    /// The error for a failed result; SkyRL-tx says "Model … not loaded" of a model that it had before a restart.
+    /// The error for a failed result; SkyRL says "Model … not loaded" of a model that it had before a restart.
     private func failure(_ said: String, at place: String) -> TinkerError {
         guard let match = said.prefixMatch(of: /Model (\S+) not loaded/) else { return .failed(url: place, said: said) }
         return .forgotten(url: place, what: "model \(match.1)")

@@ -14,7 +14,7 @@ struct BuiltInProbe {
         BuiltInLosses(crossEntropy: try await crossEntropy(), ppo: try await ppo())
     }
 
-    /// Half the weight must have half the effect before a negative one is tried: SkyRL-tx 0.3.0 divides by the sum of the weights, at
+    /// Half the weight must have half the effect before a negative one is tried: SkyRL divides by the sum of the weights, at
     /// least 1e-9, so that negative weights blow a model up.
     private func crossEntropy() async throws -> LossDivisor? {
         do {

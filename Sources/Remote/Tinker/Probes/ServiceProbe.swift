@@ -1,8 +1,9 @@
 import Autodidact
+import Texts
 
 /// Measures a service's behaviour with small known computations on scratch adapters.
 ///
-/// Weight decay is not tried: on SkyRL-tx 0.3.0 a step with it shrinks every adapter of the service, those of others too.
+/// Weight decay is not tried: on SkyRL a step with it shrinks every adapter of the service, those of others too.
 struct ServiceProbe {
     let session: Session
     let adapter: CreateModel.LoRA
@@ -15,8 +16,10 @@ struct ServiceProbe {
     ///
     /// - Throws: `TinkerError`; `.unsupported` if the service scales gradients in an unknown way, so that no objective can be sent exactly.
     func traits() async throws -> ServiceTraits {
+        let work = LongWork("testing the service", of: 0, isCountedBelow: false)
+        defer { work.end() }
         let deduplicates = try await onScratch { model in
-            // SkyRL-tx 0.3.0 keeps the gradients of the slot's previous adapter; a step of length 0 clears them.
+            // SkyRL keeps the gradients of the slot's previous adapter; a step of length 0 clears them.
             let bench = ProbeBench(on: model, tokens: tokens)
             try await bench.push(ProbeBench.unit, at: try await bench.reading())
             return try await model.deduplicatesRequests(bench.adam(rate: 0))

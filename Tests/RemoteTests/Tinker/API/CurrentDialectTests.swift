@@ -42,9 +42,28 @@ struct CurrentDialectTests {
 
     @Test("each service is addressed in its own forms")
     func detection() async throws {
-        for (traits, dialect) in [(FakeTraits.current, Dialect.current), (.skyRL, .legacy), (.plain, .legacy)] {
-            #expect(try await Session(at: FakeWorld.address, over: FakeWorld(traits).connection).connection.dialect == dialect)
+        for traits in [FakeTraits.current, .transitional, .skyRL, .plain] {
+            #expect(try await Session(at: FakeWorld.address, over: FakeWorld(traits).connection).connection.dialect == traits.dialect)
         }
+    }
+
+    @Test("at SkyRL, a restored policy inherits no gradients of a failed step, even if the response to the loading is lost")
+    func restoring() async throws {
+        let world = FakeWorld(.transitional)
+        let policy = try await world.policy(TinkerOptions(clipping: .ifSupported))
+        func learn(_ target: TokenID) async throws -> [Float] {
+            let batch = TrainingBatch([TrainingSequence(context: [1], targets: [target])])
+            _ = try await policy.learn(from: batch, objective: SupervisedFineTuning(), parameters: OptimizerParameters(learningRate: 0.1))
+            return try await policy.logprobs(of: [3, 4].map { ScoredSequence(context: [1], targets: [$0]) }).flatMap(\.values)
+        }
+        let start = try await policy.snapshot()
+        let undisturbed = try await learn(3)
+        world.faults.plan([Fault(path: OptimStep.path, kind: .status(403))])
+        await #expect(throws: TinkerError.self) { try await learn(4) }
+        world.faults.plan([Fault(path: LoadWeights.path, kind: .cutAfter)])
+        try await policy.restore(start)
+        #expect(try await learn(3) == undisturbed)
+        #expect(world.service.loadedModels == 1)
     }
 
     @Test("a policy outlasts an expired token, a lock and a lost result, and its end frees all models")
