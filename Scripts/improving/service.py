@@ -94,7 +94,7 @@ def main() -> None:
         kill_service(work)
     local = expressions(work / "export", "local")
     equal = sum(one == other for one, other in zip(remote, local, strict=True))
-    print(json.dumps({key: result[key] for key in ("headline", "before", "after", "seconds")}))
+    print(json.dumps({key: result[key] for key in ("before", "after", "seconds")}))
     print(f"the export gave the service's answer on {equal} of {len(remote)} rows; {len(set(remote))} of the answers are distinct")
     if equal < len(remote) or result["after"]["accuracy"]["value"] <= result["before"]["accuracy"]["value"]:
         sys.exit("error: the answers differ, or the model has not improved")
