@@ -47,14 +47,15 @@ extension Workshop {
         by plan: AnnealedPlan, isOffline: Bool = false, batch: nonisolated(nonsending) (_ step: Int) async throws -> [TrainingExample]
     ) async throws {
         var (pacing, step) = (AnnealedPacing(plan, budget: timeBudget), 0)
-        let work = LongWork("training", of: 1_000, isCountedBelow: false)
-        defer { work.end() }
         if isOffline, let resumed = timeBudget?.resumed {
             // Recreate and discard the batches already trained on, to bring their source to the same position.
             for done in 0..<resumed.progress.step { _ = try await batch(done) }
             try await learner.restore(resumed.snapshot)
             step = resumed.progress.step
         }
+        // Begun after restoring, or the earlier steps would count towards the pace that the remaining time is estimated from.
+        let work = LongWork("training", of: 1_000, isCountedBelow: false)
+        defer { work.end() }
         while pacing.allows(step: step) {
             work.reach(Int(Double(work.total * step) / pacing.expectedSteps))
             let losses = try await learn(try await batch(step), at: step, of: pacing.plan)
