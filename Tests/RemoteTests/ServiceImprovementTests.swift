@@ -30,8 +30,10 @@ struct ServiceImprovementTests {
         }
     }
 
-    @Test("trains its stages there, and answers a file from there", arguments: [JobKind.labels, .shortAnswers])
-    func stages(kind: JobKind) async throws {
+    @Test(
+        "trains its stages there, and answers a file from there",
+        arguments: [(JobKind.labels, FakeTraits.plain), (.shortAnswers, .plain), (.shortAnswers, .transitional)])
+    func stages(kind: JobKind, traits: FakeTraits) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-\(UUID().uuidString)")
         try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
         defer { try? FileManager.default.removeItem(at: folder) }
@@ -40,7 +42,7 @@ struct ServiceImprovementTests {
         let rows = (0..<160).map { "\($0)\(["B,c", "C,d", "D,b"][$0 % 3])\n" }
         try Data(("text,answer\n" + rows.joined()).utf8).write(to: file)
 
-        var traits = kind == .labels ? FakeTraits.plain : .transitional
+        var traits = traits
         traits.looks = 0
         traits.clipsGradients = true
         let (service, store) = (FakeService(traits), try RunStore(folder: folder.appendingPathComponent("store")))

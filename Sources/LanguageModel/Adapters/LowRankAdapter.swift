@@ -71,7 +71,7 @@ public final class LowRankAdapter: Sendable {
     /// All matrices, as products use them.
     var factors: [Tensor] { Self.factors(of: terms[...]) }
 
-    /// The first of `factors`: those of the blocks below one.
+    /// The factors of the blocks below `layer`, which are a prefix of `factors`.
     func factors(belowBlock layer: Int) -> [Tensor] { Self.factors(of: terms.prefix(4 * layer)) }
 
     private static func factors(of terms: ArraySlice<LowRankTerm?>) -> [Tensor] {

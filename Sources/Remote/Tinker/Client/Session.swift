@@ -74,7 +74,8 @@ struct Session: Sendable {
 
     /// Clears the gradients that a killed client may have left in the first free slot, which SkyRL would add to the next adapter's.
     ///
-    /// That adapter cannot do it: loading must be its first request, and a later step would change the loaded moments.
+    /// Clearing takes an optimiser step, so a scratch adapter does it. The next adapter may load a checkpoint: SkyRL refuses to load
+    /// after a step, and a step after loading would change Adam's moments.
     private func clearNextSlot(_ adapter: CreateModel.LoRA) async throws {
         let scratch = try await create(adapter)
         try await scratch.clearGradients()

@@ -42,8 +42,9 @@ struct CurrentDialectTests {
 
     @Test("each service is addressed in its own forms")
     func detection() async throws {
-        for traits in [FakeTraits.current, .transitional, .skyRL, .plain] {
-            #expect(try await Session(at: FakeWorld.address, over: FakeWorld(traits).connection).connection.dialect == traits.dialect)
+        let cases: [(FakeTraits, Dialect)] = [(.current, .current), (.transitional, .transitional), (.skyRL, .legacy), (.plain, .legacy)]
+        for (traits, dialect) in cases {
+            #expect(try await Session(at: FakeWorld.address, over: FakeWorld(traits).connection).connection.dialect == dialect)
         }
     }
 
