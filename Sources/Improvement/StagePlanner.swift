@@ -191,7 +191,7 @@ struct StagePlanner: Sendable {
     private func usesMuon(seconds: Double) -> Bool {
         if let stated = overrides["training.optimizer"] { return stated == OptimizerKind.muon.rawValue }
         // The user's rate and those of later stages were chosen with AdamW.
-        let mayBeFollowed = isPlayed || isOpenEnded || kind == .preferences || max(unsolved, unlabelled) >= Job.fewestIncomplete
+        let mayBeFollowed = isPlayed || isOpenEnded || kind == .preferences || learnsFromOtherRows
         if mayBeFollowed || overrides["recipe.learningRate"] != nil { return false }
         return seconds < Double(fineTuningSteps * defaults.batch) * costs.training
     }
@@ -236,14 +236,18 @@ struct StagePlanner: Sendable {
     /// The reason why no further stage runs.
     struct Ending: Error { let reason: String }
 
+    /// Whether rows without an answer get pseudo-labels; a model's most probable texts are the shortest, and its scores the commonest.
+    private var usesPseudoLabels: Bool { unlabelled >= Job.fewestIncomplete && kind != .text && kind != .scores }
+
+    /// Whether a later stage can learn from the rows that have no given response.
+    private var learnsFromOtherRows: Bool { unsolved >= Job.fewestIncomplete || usesPseudoLabels || ranksDrafts }
+
     /// The first stage in the order of preference that has not stopped paying, with its share of the time that is left.
     private func candidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         func runs(of recipe: any Recipe.Type) -> [ImprovementResult.Stage] { stages.filter { $0.recipe == recipe.card.slug } }
         func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
         let practises = unsolved >= Job.fewestIncomplete || isOpenEnded
-        // The most probable of its own texts are the shortest, and of its own scores the commonest.
-        let labels = unlabelled >= Job.fewestIncomplete && kind != .text && kind != .scores
-        if let encoder, kind == .labels, labels, pays(ASPL.self) {
+        if let encoder, kind == .labels, usesPseudoLabels, pays(ASPL.self) {
             // It learns the given answers too, and the classifier's labels are better than those of the policy that imitates it.
             return runs(of: ASPL.self).isEmpty ? (selfPacedLearning(by: encoder), 1) : nil
         }
@@ -253,11 +257,10 @@ struct StagePlanner: Sendable {
         }
         if given > 0 && runs(of: SFT.self).isEmpty && !runs(of: SelfInstruct.self).contains(where: \.isPromoted) {
             // After about three passes over the given answers, other rows teach more. Without such rows the stage is not cut short.
-            let hasOthers = unsolved >= Job.fewestIncomplete || labels || ranksDrafts
-            let rows = hasOthers ? 3 * Double(given + alternatives) : 1.5 * Double(fineTuningSteps * defaults.batch)
+            let rows = learnsFromOtherRows ? 3 * Double(given + alternatives) : 1.5 * Double(fineTuningSteps * defaults.batch)
             let needed = min(1, max(searches ? 0.2 : 0.35, rows * costs.training / max(seconds, 1e-9)))
             let reasons = isOpenEnded && [.numbers, .math].contains(kind)
-            let share: Double = kind == .preferences ? 0.33 : reasons ? 0.5 : practises || hasOthers ? needed : 1
+            let share: Double = kind == .preferences ? 0.33 : reasons ? 0.5 : practises || learnsFromOtherRows ? needed : 1
             return (fineTuning(), max(share, leastFirstShare(of: seconds)))
         }
         if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
@@ -267,11 +270,11 @@ struct StagePlanner: Sendable {
         let knowsTheForm = continues || stages.contains(where: \.isPromoted)
         if ranksDrafts && knowsTheForm && pays(RankedDrafts.self) { return (rankedDrafts(seconds: share * seconds), share) }
         if practises && pays(OnlineRFT.self)
-            && (!labels || runs(of: OnlineRFT.self).count <= runs(of: PseudoLabels.self).count || !pays(PseudoLabels.self))
+            && (!usesPseudoLabels || runs(of: OnlineRFT.self).count <= runs(of: PseudoLabels.self).count || !pays(PseudoLabels.self))
         {
-            return (rejectionSampling(seconds: share * seconds), labels ? min(share, 0.5) : share)
+            return (rejectionSampling(seconds: share * seconds), usesPseudoLabels ? min(share, 0.5) : share)
         }
-        if labels && pays(PseudoLabels.self) { return (pseudoLabels(seconds: share * seconds), share) }
+        if usesPseudoLabels && pays(PseudoLabels.self) { return (pseudoLabels(seconds: share * seconds), share) }
         if (practises || given == 0) && pays(GRPO.self) { return (reinforcement(), share) }
         // A refusal of the given answers may be due to the rate.
         if given > 0 && stages.count == runs(of: SFT.self).count && stages.count == 1 && !stages[0].isPromoted {

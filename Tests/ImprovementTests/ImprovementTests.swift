@@ -218,6 +218,7 @@ struct StagePlannerTests {
             return ["training.optimizer", "training.frozenShare", "recipe.sequencesPerStep", "recipe.learningRate"].compactMap { all[$0] }
         }
         #expect(try settings() == ["muon", "0.4", "8", "0.008"])
+        #expect(try settings(.text, unlabelled: 20).first == "muon", "no recipe learns from a few texts without an answer")
         #expect(try settings(overrides: ["training.optimizer": "muon", "recipe.learningRate": "0.01"]).first == "muon")
         let others: [[String]] = try [
             settings(given: 20), settings(unlabelled: 500), settings(.queries), settings(overrides: ["recipe.learningRate": "0.01"]),
