@@ -68,6 +68,13 @@ struct ServiceImprovementTests {
         #expect(answered.count == 160 && answered.map { $0.split(separator: ",") }.allSatisfy { $0[1] == $0[2] })
     }
 
+    @Test("the plan for a service rests on the user's batch")
+    func statedBatch() async throws {
+        let policy = try await FakeWorld().policy()
+        #expect(TrainingDefaults(for: policy, hasAdapter: false).batch == 32)
+        #expect(TrainingDefaults(for: policy, hasAdapter: false, statedBatch: 4).batch == 4)
+    }
+
     @Test(
         "recipes for agents train there in an outside environment",
         arguments: [

@@ -61,6 +61,8 @@ extension TinkerError: CustomStringConvertible {
             "\(url.shown) sent an invalid response at '\(field.shown)': \(reason.shown); does it serve the Tinker API?"
         case .forgotten(let url, let what):
             "\(url.shown) no longer knows \(what.shown); it was restarted or its database was lost, so resume the run"
+        case .failed(let url, let said) where said.contains("Maximum number of LoRA adapters"):
+            "\(url.shown) has no free adapter slot: \(said.shown); restart it with a larger max_lora_adapters, and resume the run"
         case .failed(let url, let said): "\(url.shown) failed to process the request: \(said.shown); see its log"
         case .uncertain(let url, let reason):
             "\(url.shown) may or may not have applied a training request (\(reason.shown)), and does not deduplicate requests by seq_id; "

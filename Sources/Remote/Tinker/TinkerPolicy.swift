@@ -280,12 +280,12 @@ extension TinkerPolicy {
         doubt = "a saved state was being loaded"
         (accumulated, isFinite, served) = ([], true, nil)
         // Later dialects load into a new model. Their services may also wait for every request number, and be stuck at a lost one.
-        if wasInDoubt, session.connection.dialect == .legacy { try await model.clearGradients() }
+        if wasInDoubt, session.connection.dialect.loadsInPlace { try await model.clearGradients() }
         try await body()
     }
 
     private func loadWhole(_ path: String) async throws {
-        if session.connection.dialect == .legacy, try await model.load(path, optimizer: true) { return }
+        if session.connection.dialect.loadsInPlace, try await model.load(path, optimizer: true) { return }
         try await loadIntoNew(path, optimizer: true)
     }
 

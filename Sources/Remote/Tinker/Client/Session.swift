@@ -84,7 +84,7 @@ struct Session: Sendable {
 
     /// The model of a policy whose first act is to load a state; none is created if loading creates its own.
     func modelBeforeLoading(_ adapter: CreateModel.LoRA) async throws -> RemoteModel {
-        connection.dialect == .legacy ? try await model(adapter) : RemoteModel(absentFrom: self)
+        connection.dialect.loadsInPlace ? try await model(adapter) : RemoteModel(absentFrom: self)
     }
 
     /// The number of the session's next sampling session, from 0.

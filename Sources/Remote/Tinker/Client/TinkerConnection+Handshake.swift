@@ -13,6 +13,9 @@ enum Dialect: Sendable, Hashable {
 
     /// Whether passes, and the results of passes and samples, are sent as protobuf.
     var usesProtobuf: Bool { self != .legacy }
+
+    /// Whether weights can be loaded into a model that has already been used; otherwise each load needs a new model.
+    var loadsInPlace: Bool { self == .legacy }
 }
 
 /// The terms that a connection has negotiated with its service.

@@ -51,6 +51,12 @@ struct FutureTests {
                 == .failed(url: "http://127.0.0.1:8000/api/v1/create_model", said: "fault"))
     }
 
+    @Test("that failed for lack of an adapter slot name SkyRL's setting")
+    func noSlot() {
+        let error = TinkerError.failed(url: "http://127.0.0.1:8000", said: "Maximum number of LoRA adapters (4) reached")
+        #expect("\(error)".hasSuffix("(4) reached; restart it with a larger max_lora_adapters, and resume the run"))
+    }
+
     @Test(
         "of a model that the service had before it was started again say that it is forgotten",
         arguments: ["Model model_7 not loaded", "Model model_7 not loaded (likely stale request)"])
