@@ -37,6 +37,14 @@ package struct AnswerFile: Sendable {
         return caches.appendingPathComponent("autodidact/answers/\(name).jsonl")
     }
 
+    /// The file of a run, which another attempt with the same models, task and settings finds again.
+    static func url(of manifest: RunManifest) throws -> URL {
+        // Earlier releases named their files without these settings.
+        let settings = manifest.settings.replacing(#""frozenShare":0,"optimizer":"adamw","#, with: "")
+        let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, settings].joined(separator: "\n")
+        return try url(of: [manifest.model, manifest.teacher ?? ""], on: work)
+    }
+
     /// Whether it has a file.
     var isOpen: Bool { writer.url != nil }
 

@@ -232,15 +232,10 @@ package struct RunSetup: Sendable {
     /// Opens the file of the answers that endpoints gave to an interrupted attempt at the same run; nil if the caller has its own.
     private static func paidAnswers(of manifest: RunManifest, host: ProgramHost) throws -> AnswerFile? {
         guard let file = host.paidAnswers, !file.isOpen else { return nil }
-        func url(of manifest: RunManifest) throws -> URL {
-            // Earlier releases named their files without these settings.
-            let settings = manifest.settings.replacing(#""frozenShare":0,"optimizer":"adamw","#, with: "")
-            let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, settings].joined(separator: "\n")
-            return try AnswerFile.url(of: [manifest.model, manifest.teacher ?? ""], on: work)
-        }
         // A time limit changes the number of generations, so only files of earlier releases are named by it.
-        let earlier = try url(of: manifest)
-        let count = try file.open(at: SystemDisk().exists(earlier) ? earlier : try url(of: try manifest.recording(["generations": 1])))
+        let earlier = try AnswerFile.url(of: manifest)
+        let current = try AnswerFile.url(of: try manifest.recording(["generations": 1]))
+        let count = try file.open(at: SystemDisk().exists(earlier) ? earlier : current)
         if count > 0 { host.environment.notify("note: \(counted(count, "paid answer")) of an interrupted attempt will be used again") }
         return file
     }
