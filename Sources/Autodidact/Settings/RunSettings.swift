@@ -155,7 +155,7 @@ public struct TrainingSettings: SettingsGroup {
     @Setting("compute a prefix shared within a batch, such as template and instruction, only once; changes the last bits")
     public var sharesPrefixes = false
 
-    @Setting("optimiser of a local adapter: adamw, or muon, which learns in fewer steps at about three times the learning rate")
+    @Setting("optimiser of a local adapter: adamw, or muon, which learns in fewer steps at about four times the learning rate")
     package var optimizer = OptimizerKind.adamW
 
     @Setting("share of the lowest blocks, rounded down, in which a local adapter does not learn; shortens the backward pass", 0...0.9)
@@ -174,6 +174,7 @@ public struct TrainingSettings: SettingsGroup {
 
     /// Rejects the settings that apply only to the factors of a local adapter.
     package func refuseAdapterSettings(because reason: String) throws(SettingsError) {
+        // Every training step asks, and `refuseChanges` uses reflection.
         guard optimizer != .adamW || frozenShare > 0 else { return }
         do { try refuseChanges(of: "optimizer", "frozenShare", because: reason) } catch { throw error.inGroup("training.") }
     }

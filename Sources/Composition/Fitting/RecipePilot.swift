@@ -34,10 +34,9 @@ struct RecipePilot {
         let episodes = await workshop.episodes.prefix(Self.timedEpisodes)
         var training = 0.0
         if untrained > 0 && !episodes.isEmpty {
-            var batch = TrainingBatch(episodes.map { TrainingExample($0).sequence }).splitAtRestarts
-            batch.settings = run.settings.training
+            let batch = TrainingBatch(episodes.map { TrainingExample($0).sequence }).splitAtRestarts
             let step = Stopwatch(clock: clock)
-            try await SpeedProbe.train(policy, on: batch)
+            try await SpeedProbe.train(policy, on: batch, with: run.settings.training)
             training = step.seconds * Double(untrained) / Double(episodes.count)
         }
         try await policy.restore(base)

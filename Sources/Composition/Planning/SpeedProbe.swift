@@ -78,7 +78,7 @@ package struct SpeedProbe: Sendable {
         let batch = Self.batch(of: groups, for: policy)
         let sequences = batch.sequences.map { ScoredSequence($0) }
         let scoring = try await Self.seconds(clock) { _ = try await policy.logprobs(of: sequences) }
-        let training = try await Self.seconds(clock) { try await Self.train(policy, on: batch) }
+        let training = try await Self.seconds(clock) { try await Self.train(policy, on: batch, with: run.settings.training) }
         secondsPerSnapshot = try await Self.seconds(clock) { try await policy.restore(await policy.snapshot()) }
         try await Self.hold(copiesOf: policy, for: run.recipe.budget, scoring: sequences, trainingOn: batch)
 
@@ -152,10 +152,14 @@ package struct SpeedProbe: Sendable {
         return TrainingBatch(sequences).splitAtRestarts
     }
 
-    /// An optimiser step that changes no weight.
-    package static func train(_ policy: any TrainablePolicy, on batch: TrainingBatch) async throws {
+    /// An optimiser step with a run's settings, which changes no weight.
+    package static func train(_ policy: any TrainablePolicy, on batch: TrainingBatch, with settings: TrainingSettings) async throws {
+        var batch = batch
+        batch.settings = settings
+        var optimizer = OptimizerParameters(learningRate: 0)
+        optimizer.kind = settings.optimizer
         _ = try await policy.accumulateGradients(batch, objective: SupervisedFineTuning())
-        _ = try await policy.optimizerStep(OptimizerParameters(learningRate: 0))
+        _ = try await policy.optimizerStep(optimizer)
     }
 
     /// Holds all references and critics of the recipe in memory at once, and runs each.
@@ -171,7 +175,7 @@ package struct SpeedProbe: Sendable {
         for _ in 0..<budget.critics {
             let critic = await policy.copy()
             copies.append(critic)
-            try await train(critic, on: batch)
+            try await train(critic, on: batch, with: TrainingSettings())
         }
         withExtendedLifetime(copies) {}
     }
@@ -267,11 +271,12 @@ extension SpeedProbe {
         let scoring = try await trial.seconds(orElse: reading * tokens) { _ = try await policy.logprobs(of: sequences) } / tokens
         let half = TrainingBatch(Array(batch.sequences.prefix(batch.sequences.count / 2)))
         let step = try await trial.seconds(orElse: 0) {
-            try await Self.train(policy, on: Self.batch(1, length: 2, answer: 0.5, for: small))
+            try await Self.train(policy, on: Self.batch(1, length: 2, answer: 0.5, for: small), with: run.settings.training)
         }
-        let training =
-            max(0, try await trial.seconds(orElse: step + 3 * scoring * tokens / 2) { try await Self.train(policy, on: half) } - step)
-            / (tokens / 2)
+        let stepOnHalf = try await trial.seconds(orElse: step + 3 * scoring * tokens / 2) {
+            try await Self.train(policy, on: half, with: run.settings.training)
+        }
+        let training = max(0, stepOnHalf - step) / (tokens / 2)
         if trial.hasTime {
             try await Self.hold(copiesOf: policy, for: run.recipe.budget, scoring: sequences, trainingOn: half)
         }

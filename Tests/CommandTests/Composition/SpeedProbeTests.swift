@@ -55,6 +55,26 @@ struct SpeedProbeTests {
         #expect(cost.seconds?.sample == 0)
     }
 
+    @Test("trains only the blocks that the run trains, and changes no weight")
+    func frozenBlocks() async throws {
+        let directory = try ModelDirectory(Program.root.appendingPathComponent("Models/seedling").resolvingSymlinksInPath())
+        var run = RunSettings()
+        run.adapter.rank = 4
+        let configuration = try #require(AdapterConfiguration(run.adapter))
+        var moments: [[UInt8]] = []
+        for share in [0, 0, 0.5] {
+            run.training.frozenShare = share
+            let adapter = LowRankAdapter(directory.transformer.architecture, configuration)
+            adapter.initialize(SpeedProbe.key)
+            let policy = EmbeddedPolicy(directory, name: "seedling", adapter: adapter, cores: Cores(1))
+            let before = await policy.weightsHash
+            try await SpeedProbe.train(policy, on: TrainingBatch([TrainingSequence(context: [5, 6], targets: [7])]), with: run.training)
+            #expect(await policy.weightsHash == before)
+            moments.append(await policy.snapshot().optimizer)
+        }
+        #expect(moments[0] == moments[1] && moments[0] != moments[2])
+    }
+
     @Test(
         "gives every figure on any clock, also where there is time for the first piece alone",
         arguments: [Duration.nanoseconds(1), .milliseconds(100), .seconds(20)],
