@@ -97,7 +97,7 @@ def summary(entry: Row, first: Row) -> str:
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("tasks", type=Path, help="the folder of the tasks")
-    parser.add_argument("job", choices=["bookings", "commands", "descriptions", "entities", "geography", "summaries", "sums"])
+    parser.add_argument("job", choices=["banking", "bookings", "commands", "descriptions", "entities", "geography", "summaries", "sums"])
     parser.add_argument("arms", nargs="+", type=Arm.parse, metavar="RATE,RANK,BATCH[,OPTIMIZER,FROZEN]", help="the first is the baseline")
     parser.add_argument("--tokens", type=int, default=24_000, help="the tokens that each arm trains on")
     parser.add_argument("--program", default=str(Path(__file__).resolve().parents[2] / ".build/release/autodidact"))
