@@ -61,28 +61,21 @@ static void kernel_thaw(int form, long start, long rows, long K, const void *pan
 }
 
 // sums[ROWS][32] accumulate (or are set to) Σ_k A[i][k] · B[k], k in order. Meanwhile, `step` bytes from `ahead` on are fetched for each k.
+INLINE void chain_tile(int rows, long K, const float *A, long lda, const float *B, float *sums, int goes_on, const char *ahead, long step) {
+    const int vectors = TILE_COLUMNS / 16;
+    for (int half = 0; half < CK_PANEL; half += TILE_COLUMNS) {
+        v16 c[TILE_ROWS][CK_PANEL / 16];
+        UNROLLED for (int i = 0; i < rows; i++) UNROLLED for (int j = 0; j < vectors; j++)
+            c[i][j] = goes_on ? v16_load(sums + i * CK_PANEL + half + 16 * j) : (v16){0};
+        add_products(rows, vectors, 0, K, A, lda, B + half, ahead, half == 0 ? step : 0, c);
+        UNROLLED for (int i = 0; i < rows; i++) UNROLLED for (int j = 0; j < vectors; j++)
+            v16_store(sums + i * CK_PANEL + half + 16 * j, c[i][j]);
+    }
+}
 #define CHAIN(ROWS)                                                                                                            \
     static void chain_##ROWS(long K, const float *A, long lda, const float *B, float *sums, int goes_on, const char *ahead,    \
                              long step) {                                                                                      \
-        for (int half = 0; half < CK_PANEL; half += TILE_COLUMNS) {                                                            \
-            v16 c[ROWS][TILE_COLUMNS / 16];                                                                                    \
-            _Pragma("clang loop unroll(full)") for (int i = 0; i < ROWS; i++)                                                  \
-                _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++)                                 \
-                    c[i][j] = goes_on ? v16_load(sums + i * CK_PANEL + half + 16 * j) : (v16){0};                              \
-            for (long k = 0; k < K; k++) {                                                                                     \
-                v16 b[TILE_COLUMNS / 16];                                                                                      \
-                __builtin_prefetch(ahead + k * step, 0, 2);                                                                    \
-                _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++)                                 \
-                    b[j] = v16_load(B + k * CK_PANEL + half + 16 * j);                                                         \
-                _Pragma("clang loop unroll(full)") for (int i = 0; i < ROWS; i++) {                                            \
-                    v16 a = v16_splat(A[i * lda + k]);                                                                         \
-                    _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++) c[i][j] += a * b[j];        \
-                }                                                                                                              \
-            }                                                                                                                  \
-            _Pragma("clang loop unroll(full)") for (int i = 0; i < ROWS; i++)                                                  \
-                _Pragma("clang loop unroll(full)") for (int j = 0; j < TILE_COLUMNS / 16; j++)                                 \
-                    v16_store(sums + i * CK_PANEL + half + 16 * j, c[i][j]);                                                   \
-        }                                                                                                                      \
+        chain_tile(ROWS, K, A, lda, B, sums, goes_on, ahead, step);                                                            \
     }
 typedef void (*chain)(long K, const float *A, long lda, const float *B, float *sums, int goes_on, const char *ahead, long step);
 CHAIN(1) CHAIN(2) CHAIN(3) CHAIN(4) CHAIN(5) CHAIN(6)
@@ -135,7 +128,7 @@ INLINE void frozen_row(int form, long panel_count, long K, const float *a, const
 
 INLINE void frozen_product(int form, long M, long N, long K, const float *A, long lda, const char *panels, float *C, long ldc,
                            const float *addend) {
-    float sums[CK_BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
+    __attribute__((aligned(64))) float sums[CK_BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
     if (M == 1) {
         long size = ck_panel_size(form, K);
         for (long j = 0; j < N; j += PANELS_AT_ONCE * CK_PANEL) {
@@ -175,7 +168,7 @@ static void kernel_frozen_gemm(int form, long M, long N, long K, const float *A,
 // Columns `start` to `start + columns` of y · W [M, K]; `start` is a multiple of 32.
 INLINE void frozen_product_back(int form, long M, long N, long K, const float *Y, long ldy, const char *panels, long start, long columns,
                                 float *C, long ldc, const float *addend) {
-    float sums[CK_BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
+    __attribute__((aligned(64))) float sums[CK_BLOCK_ROWS * CK_PANEL], strip[STRIP_ROWS * CK_PANEL];
     long size = ck_panel_size(form, K);
     for (long i = 0, rows; i < M; i += rows) {
         rows = block_of(M, i, TILE_ROWS);

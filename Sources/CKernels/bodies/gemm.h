@@ -25,41 +25,72 @@ static void kernel_pack(const float *B, long ldb, long K, long N, int transposed
     }
 }
 
+// The rows of A that one pointer addresses, and the k that are taken between two increments of the pointers.
+enum { POINTER_ROWS = 4, UNROLLED_STEPS = 4 };
+
+// The position of a tile in its operands. A's element (i, k) lies at i · lda + k, or at k · lda + i if A is transposed.
+typedef struct {
+    const float *a[(TILE_ROWS + POINTER_ROWS - 1) / POINTER_ROWS];
+    const float *b;
+} tile_position;
+
+// Adds the products of the next `steps` k to the sums `c`, and advances the position.
+INLINE void add_steps(int steps, int rows, int vectors, int transposed, long lda, tile_position *at, v16 c[][CK_PANEL / 16]) {
+    UNROLLED for (int k = 0; k < steps; k++) {
+        v16 b[CK_PANEL / 16];
+        UNROLLED for (int j = 0; j < vectors; j++) b[j] = v16_load(at->b + k * CK_PANEL + 16 * j);
+        UNROLLED for (int i = 0; i < rows; i++) {
+            v16 a = v16_splat(transposed ? at->a[0][k * lda + i] : at->a[i / POINTER_ROWS][i % POINTER_ROWS * lda + k]);
+            UNROLLED for (int j = 0; j < vectors; j++) c[i][j] += a * b[j];
+        }
+    }
+    at->b += steps * CK_PANEL;
+    UNROLLED for (int group = 0; group * POINTER_ROWS < (transposed ? 1 : rows); group++) {
+        at->a[group] += transposed ? steps * lda : steps;
+        // Without this barrier the compiler derives each row's address from the previous one, an addition for every two products.
+        __asm__("" : "+r"(at->a[group]));
+    }
+}
+
+// Adds A · B to the sums `c` of `rows` × 16 · `vectors` outputs, k in order. Meanwhile `step` bytes from `ahead` on are fetched for each k.
+INLINE void add_products(int rows, int vectors, int transposed, long K, const float *A, long lda, const float *B, const char *ahead,
+                         long step, v16 c[][CK_PANEL / 16]) {
+    tile_position at = {.b = B};
+    UNROLLED for (int group = 0; group * POINTER_ROWS < rows; group++) at.a[group] = A + group * POINTER_ROWS * lda;
+    for (const char *due = ahead; K >= UNROLLED_STEPS; K -= UNROLLED_STEPS) {
+        due += UNROLLED_STEPS * step;
+        _Pragma("clang loop unroll(disable)") for (; ahead < due; ahead += 64) __builtin_prefetch(ahead, 0, 2);
+        add_steps(UNROLLED_STEPS, rows, vectors, transposed, lda, &at, c);
+    }
+    _Pragma("clang loop unroll(disable)") for (; K > 0; K--) add_steps(1, rows, vectors, transposed, lda, &at, c);
+}
+
 // TILE_ROWS × TILE_COLUMNS outputs live in registers: 12 × 32 of AVX-512's 32, 6 × 16 of AVX2's 16. Their destination is fetched
 // into the cache while they are summed; so is the next input, of which each tile of rows asks for a part: from `ahead` on, `step`
 // floats for each k. Of a narrow matrix, as those of adapters are, only the first `columns` are computed.
-#define TILE_STEP(ROWS)                                                                                                        \
-    v16 b[VECTORS];                                                                                                            \
-    UNROLLED for (int j = 0; j < VECTORS; j++) b[j] = v16_load(B + k * CK_PANEL + half + 16 * j);                              \
-    UNROLLED for (int i = 0; i < ROWS; i++) {                                                                                  \
-        v16 a = v16_splat(A[i * row_stride + k * k_stride]);                                                                   \
-        UNROLLED for (int j = 0; j < VECTORS; j++) c[i][j] += a * b[j];                                                        \
+INLINE void product_tile(int rows, long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,
+                         const float *addend, long ld_addend, const float *ahead, long step, long columns) {
+    // Few rows take the whole panel, or the multipliers would wait for each other's results.
+    const int vectors = (rows <= 2 ? CK_PANEL : TILE_COLUMNS) / 16;
+    for (int half = 0; half < columns; half += 16 * vectors) {
+        v16 c[TILE_ROWS][CK_PANEL / 16];
+        UNROLLED for (int i = 0; i < rows; i++) UNROLLED for (int j = 0; j < vectors; j++) {
+            c[i][j] = (v16){0};
+            __builtin_prefetch((addend ? addend + i * ld_addend : C + i * ldc) + half + 16 * j, 0);
+        }
+        long bytes = half == 0 ? step * (long)sizeof(float) : 0;
+        if (k_stride == 1) add_products(rows, vectors, 0, K, A, row_stride, B + half, (const char *)ahead, bytes, c);
+        else add_products(rows, vectors, 1, K, A, k_stride, B + half, (const char *)ahead, bytes, c);
+        UNROLLED for (int i = 0; i < rows; i++) UNROLLED for (int j = 0; j < vectors; j++) {
+            float *out = C + i * ldc + half + 16 * j;
+            v16_store(out, addend ? v16_load(addend + i * ld_addend + half + 16 * j) + c[i][j] : c[i][j]);
+        }
     }
+}
 #define TILE(ROWS)                                                                                                             \
     static void tile_##ROWS(long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,        \
                             const float *addend, long ld_addend, const float *ahead, long step, long columns) {                \
-        /* Few rows take the whole panel, or the multipliers would wait for each other's results. */                           \
-        enum { VECTORS = (ROWS <= 2 ? CK_PANEL : TILE_COLUMNS) / 16 };                                                         \
-        for (int half = 0; half < columns; half += 16 * VECTORS) {                                                             \
-            v16 c[ROWS][VECTORS];                                                                                              \
-            UNROLLED for (int i = 0; i < ROWS; i++) UNROLLED for (int j = 0; j < VECTORS; j++) {                               \
-                c[i][j] = (v16){0};                                                                                            \
-                __builtin_prefetch((addend ? addend + i * ld_addend : C + i * ldc) + half + 16 * j, 0);                        \
-            }                                                                                                                  \
-            if (step && half == 0) {                                                                                           \
-                for (long k = 0; k < K; k++) {                                                                                 \
-                    __builtin_prefetch(ahead + k * step, 0, 2);                                                                \
-                    __builtin_prefetch(ahead + k * step + step / 2, 0, 2);                                                     \
-                    TILE_STEP(ROWS)                                                                                            \
-                }                                                                                                              \
-            } else {                                                                                                           \
-                _Pragma("clang loop unroll_count(4)") for (long k = 0; k < K; k++) { TILE_STEP(ROWS) }                         \
-            }                                                                                                                  \
-            UNROLLED for (int i = 0; i < ROWS; i++) UNROLLED for (int j = 0; j < VECTORS; j++) {                               \
-                float *out = C + i * ldc + half + 16 * j;                                                                      \
-                v16_store(out, addend ? v16_load(addend + i * ld_addend + half + 16 * j) + c[i][j] : c[i][j]);                 \
-            }                                                                                                                  \
-        }                                                                                                                      \
+        product_tile(ROWS, K, A, row_stride, k_stride, B, C, ldc, addend, ld_addend, ahead, step, columns);                    \
     }
 typedef void (*tile)(long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc, const float *addend,
                      long ld_addend, const float *ahead, long step, long columns);
@@ -72,7 +103,8 @@ static const tile tiles[] = {0,      tile_1, tile_2, tile_3, tile_4,  tile_5,  t
 static const tile tiles[] = {0, tile_1, tile_2, tile_3, tile_4, tile_5, tile_6};
 #endif
 
-// C = A · B (+ addend): A's element (i, k) lies at i · row_stride + k · k_stride; a panel of B holds panel_rows ≥ K rows.
+// C = A · B (+ addend): A's element (i, k) lies at i · row_stride + k · k_stride, and one of these strides is 1. A panel of B holds
+// panel_rows ≥ K rows.
 INLINE void product(long M, long N, long K, const float *A, long row_stride, long k_stride, const float *packed, long panel_rows,
                     float *C, long ldc, const float *addend, long ld_addend) {
     for (long j = 0; j < N; j += CK_PANEL) {
