@@ -68,6 +68,8 @@ struct StagePlanner: Sendable {
     static let calibrationRows = 300
     /// The fewest optimiser steps that are worth a stage.
     private static let fewestSteps = 20.0
+    /// The ratio of Muon's learning rate to AdamW's on given answers.
+    private static let muonRateFactor = 4.0
 
     /// The seconds that are kept back for the final test.
     var testSeconds: Double {
@@ -183,18 +185,21 @@ struct StagePlanner: Sendable {
         guard usesMuon(seconds: seconds) else { return ["recipe.learningRate": rate(2 * share.squareRoot())] }
         return [
             "training.optimizer": OptimizerKind.muon.rawValue, "training.frozenShare": "0.4",
-            "recipe.learningRate": rate(8 * share.squareRoot()),
+            "recipe.learningRate": rate(2 * Self.muonRateFactor * share.squareRoot()),
         ]
     }
 
     /// Whether Muon trains the upper blocks: by default, if the time does not allow all passes and no other recipe follows.
     private func usesMuon(seconds: Double) -> Bool {
-        if let stated = overrides["training.optimizer"] { return stated == OptimizerKind.muon.rawValue }
+        if let statedOptimizer { return statedOptimizer == .muon }
         // The user's rate and those of later stages were chosen with AdamW.
         let mayBeFollowed = isPlayed || isOpenEnded || kind == .preferences || learnsFromOtherRows
         if mayBeFollowed || overrides["recipe.learningRate"] != nil { return false }
         return seconds < Double(fineTuningSteps * defaults.batch) * costs.training
     }
+
+    /// The optimiser that the user has set; nil if the plan chooses it.
+    private var statedOptimizer: OptimizerKind? { overrides["training.optimizer"].flatMap { OptimizerKind(rawValue: $0) } }
 
     private func fittingBatch(seconds: Double) -> Int {
         var batch = defaults.batch
@@ -308,11 +313,12 @@ struct StagePlanner: Sendable {
     }
 
     private func fineTuning(rate factor: Double = 1) -> StagePlan {
-        StagePlan(
+        let optimizerFactor: Double = statedOptimizer == .muon ? Self.muonRateFactor : 1
+        return StagePlan(
             recipe: SFT.card.slug, source: isPlayed ? "recorded episodes" : "given answers",
             settings: [
                 "recipe.problems": "\(given)", "recipe.steps": "\(fineTuningSteps)", "recipe.sequencesPerStep": "\(defaults.batch)",
-                "recipe.learningRate": rate(factor),
+                "recipe.learningRate": rate(factor * optimizerFactor),
             ])
     }
 

@@ -196,14 +196,16 @@ struct StagePlannerTests {
     }
 
     @Test(
-        "a short training of a new adapter by AdamW has twice the rate",
-        arguments: [(500.0, false, "0.002"), (5_000, false, "0.001"), (500, true, "0.001")])
-    func rate(seconds: Double, continues: Bool, rate: String) throws {
+        "a short training of a new adapter has twice the rate, and Muon always four times that of AdamW",
+        arguments: [(500.0, false, ["0.002", "0.008"]), (5_000, false, ["0.001", "0.004"]), (500, true, ["0.001", "0.004"])])
+    func rate(seconds: Double, continues: Bool, rates: [String]) throws {
         var planner = planner(.objects, given: 5_000, isAdapted: true)
         planner.choosesByValidation = true
-        planner.overrides = ["training.optimizer": "adamw"]
         planner.continues = continues
-        #expect(try planner.next(after: [], left: seconds, gateSpent: 0).get().settings["recipe.learningRate"] == rate)
+        for (optimizer, rate) in zip(["adamw", "muon"], rates) {
+            planner.overrides = ["training.optimizer": optimizer]
+            #expect(try planner.next(after: [], left: seconds, gateSpent: 0).get().settings["recipe.learningRate"] == rate)
+        }
     }
 
     @Test("Muon trains the upper blocks if time is short, nothing follows, and the user's settings allow it")
