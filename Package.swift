@@ -233,7 +233,8 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "RecipesTests", dependencies: ["Systems", "TaskLibrary", "Autodidact", "Randomness", "TestSupport"], swiftSettings: quick
+            name: "RecipesTests", dependencies: ["Systems", "TaskLibrary", "Autodidact", "Randomness", "TestSupport", "Texts"],
+            swiftSettings: quick
         ),
         .testTarget(
             name: "StudiesTests", dependencies: ["Systems", "Autodidact", "Randomness", "Simulations", "TaskLibrary", "TestSupport"],

@@ -95,9 +95,7 @@ struct RowCosts: Sendable, Hashable {
     }
 
     /// Times a forward pass of the policy over some of the sequences.
-    private init(timing policy: any Policy, on given: [ScoredSequence], limit: Int, space: ResponseSpace, clock: any WorldClock)
-        async throws
-    {
+    init(timing policy: any Policy, on given: [ScoredSequence], limit: Int, space: ResponseSpace, clock: any WorldClock) async throws {
         var sequences: [ScoredSequence] = []
         let all = given.filter { $0.context.count + $0.targets.count <= policy.contextLength }
         guard let first = all.first else {

@@ -4,6 +4,7 @@ import Synchronization
 import Systems
 import TestSupport
 import Testing
+import Texts
 
 extension BudgetCase {
     static let annealed: [BudgetCase] = [
@@ -35,11 +36,12 @@ struct TimeBudgetTests {
     /// Runs a recipe; the clock advances with each optimiser step by `pace(step)` seconds.
     private static func run(
         _ recipe: any Recipe, clock: ManualClock = ManualClock(), budget: TimeBudget? = nil, settings: RunSettings = settings,
-        ledger: MemoryLedger = MemoryLedger(), pace: @escaping @Sendable (Int) -> Double = { _ in 1 }
+        ledger: MemoryLedger = MemoryLedger(), policy: ScriptedPolicy = ScriptedPolicy(),
+        pace: @escaping @Sendable (Int) -> Double = { _ in 1 }
     ) async throws -> RunSummary {
         let steps = Mutex(0)
         var loop = ImprovementLoop(
-            recipe: recipe, family: LetterTask(), policy: ScriptedPolicy(), settings: settings, ledger: ledger, clock: clock
+            recipe: recipe, family: LetterTask(), policy: policy, settings: settings, ledger: ledger, clock: clock
         ) {
             guard case .progress(.train, _, _, _) = $0 else { return }
             clock.advance(
@@ -92,6 +94,25 @@ struct TimeBudgetTests {
             #expect(try await Self.run(Self.sft(rate: 0.02), clock: later, budget: resumed).weightsHash == whole.weightsHash)
             #expect(later.monotonic() == .seconds(90 - checkpoint.progress.step))
         }
+    }
+
+    @Test("a resumed training first shows its progress at the checkpoint, so earlier steps do not count towards its pace")
+    func resumedProgress() async throws {
+        let clock = ManualClock()
+        let saved = Mutex([TimeBudget.Checkpoint]())
+        let budget = TimeBudget(training: 50, evaluation: 10, clock: clock) { checkpoint in saved.withLock { $0.append(checkpoint) } }
+        _ = try await Self.run(Self.sft(), clock: clock, budget: budget)
+        let checkpoint = try #require(saved.withLock { $0.first })
+
+        let board = WorkBoard()
+        let shown = Mutex([Double]())
+        let policy = ScriptedPolicy { _ in
+            if let work = board.all.first(where: { $0.name == "training" }) { shown.withLock { $0.append(work.done) } }
+        }
+        let later = ManualClock()
+        let resumed = TimeBudget(training: 50, evaluation: 10, clock: later, resuming: checkpoint)
+        _ = try await WorkBoard.$current.withValue(board) { try await Self.run(Self.sft(), clock: later, budget: resumed, policy: policy) }
+        #expect(shown.withLock { $0.first } == 400, "20 of 50 steps, in thousandths")
     }
 
     @Test("training stops once its loss has vanished")

@@ -1,12 +1,13 @@
 import Autodidact
 import Composition
 import Foundation
-import Improvement
 import Reports
 import RunStore
 import TaskLibrary
 import TestSupport
 import Testing
+
+@testable import Improvement
 
 @Suite("Improvements and runs at a training service")
 struct ServiceImprovementTests {
@@ -73,6 +74,15 @@ struct ServiceImprovementTests {
         let policy = try await FakeWorld().policy()
         #expect(TrainingDefaults(for: policy, hasAdapter: false).batch == 32)
         #expect(TrainingDefaults(for: policy, hasAdapter: false, statedBatch: 4).batch == 4)
+    }
+
+    @Test("the plan for a service counts whole sequences, and that for a local model the shared prefix once")
+    func wholeSequences() async throws {
+        let rows = [ScoredSequence(context: [1, 2, 3, 4], targets: [6]), ScoredSequence(context: [1, 2, 3, 5], targets: [7])]
+        let service = try await RowCosts(timing: FakeWorld().policy(), on: rows, limit: 1, space: .open, clock: ManualClock())
+        let local = try await RowCosts(timing: ScriptedPolicy(), on: rows, limit: 1, space: .open, clock: ManualClock())
+        #expect(service.tokens == 5 && service.sharedTokens == 0)
+        #expect(local.tokens == 2 && local.sharedTokens == 3)
     }
 
     @Test(
