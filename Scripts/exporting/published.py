@@ -21,7 +21,7 @@ from programs import Answer, Conversation
 CHECKPOINTS = """HuggingFaceTB/SmolLM2-135M-Instruct HuggingFaceTB/SmolLM3-3B Qwen/Qwen2.5-0.5B-Instruct Qwen/Qwen3-0.6B Qwen/Qwen3.5-0.8B
 Qwen/Qwen3.5-9B meta-llama/Llama-2-7b-chat-hf meta-llama/Meta-Llama-3-8B-Instruct meta-llama/Llama-3.2-1B-Instruct
 TinyLlama/TinyLlama-1.1B-Chat-v1.0 mistralai/Mistral-7B-Instruct-v0.2 mistralai/Mistral-7B-Instruct-v0.3 google/gemma-3-270m-it
-google/gemma-3-1b-it allenai/OLMo-2-0425-1B-Instruct""".split()
+google/gemma-3-1b-it allenai/OLMo-2-0425-1B-Instruct openai-community/gpt2 distilbert/distilgpt2""".split()
 FILES = [
     "config.json",
     "generation_config.json",
@@ -44,15 +44,20 @@ SIZES = {
     "depth": 1,
     "num_heads": 4,
     "out_hidden_size": 64,
+    "n_layer": BLOCKS,
+    "n_embd": 64,
+    "n_head": 4,
 }
 TOKENS = 8
 QUESTIONS = ["What's 12345 + 678?", "  Grüße aus 東京!\n\nनमस्ते 👋🏽", "def f(x):\n\treturn x**2  # I'VE squared it"]
 
 
-def conversations() -> list[Conversation]:
+def conversations(has_template: bool) -> list[Conversation]:
+    """Without a chat template, transformers has no form for roles, so only single questions are compared."""
     turns = [[("user", question)] for question in QUESTIONS]
-    turns.append([("system", "Be brief."), ("user", QUESTIONS[0])])
-    turns.append([("user", QUESTIONS[0]), ("assistant", "13023"), ("user", QUESTIONS[1])])
+    if has_template:
+        turns.append([("system", "Be brief."), ("user", QUESTIONS[0])])
+        turns.append([("user", QUESTIONS[0]), ("assistant", "13023"), ("user", QUESTIONS[1])])
     return [{"messages": [{"role": role, "content": text} for role, text in messages]} for messages in turns]
 
 
@@ -81,18 +86,22 @@ def make(source: Path, folder: Path) -> None:
 
 
 @mock.patch("transformers.utils.chat_template_utils.datetime", mock.Mock(now=lambda: datetime.date(2024, 7, 26)))
-def reference(folder: Path, asked: list[Conversation]) -> list[Answer]:
-    """The greedy answers of transformers, with the date and the thinking switch of the format `auto`."""
-    library = importlib.import_module("transformers")
-    # AutoTokenizer replaces the pipeline in Llama 2's tokenizer.json, and then omits the space after special tokens.
-    tokenizer = library.PreTrainedTokenizerFast.from_pretrained(folder)
-    model = library.AutoModelForCausalLM.from_pretrained(folder, dtype="float32")
+def encoded(tokenizer: Any, messages: list[dict[str, str]]) -> Any:
+    """The prompt in transformers, with the date and the thinking switch of the format `auto`."""
+    if tokenizer.chat_template is None:
+        return tokenizer(messages[0]["content"], return_tensors="pt")
     options: dict[str, Any] = {"add_generation_prompt": True}
-    if tokenizer.apply_chat_template(asked[0]["messages"], tokenize=False, **options).rstrip().endswith("<think>"):
+    if tokenizer.apply_chat_template(messages, tokenize=False, **options).rstrip().endswith("<think>"):
         options["enable_thinking"] = False
+    return tokenizer.apply_chat_template(messages, return_tensors="pt", return_dict=True, **options)
+
+
+def reference(folder: Path, tokenizer: Any, asked: list[Conversation]) -> list[Answer]:
+    """The greedy answers of transformers."""
+    model = importlib.import_module("transformers").AutoModelForCausalLM.from_pretrained(folder, dtype="float32")
     answers = []
     for conversation in asked:
-        inputs = tokenizer.apply_chat_template(conversation["messages"], return_tensors="pt", return_dict=True, **options)
+        inputs = encoded(tokenizer, conversation["messages"])
         prompt = inputs["input_ids"][0].tolist()
         said = model.generate(**inputs, do_sample=False, repetition_penalty=1.0, max_new_tokens=TOKENS)[0].tolist()[len(prompt) :]
         answers.append(Answer(prompt, tokenizer.decode(said, skip_special_tokens=True).strip(), len(said) < TOKENS))
@@ -105,7 +114,7 @@ def main() -> None:
     parser.add_argument("--program", default=str(Path(__file__).resolve().parents[2] / ".build/release/autodidact"))
     options = parser.parse_args()
     hub = importlib.import_module("huggingface_hub")
-    asked = conversations()
+    library = importlib.import_module("transformers")
     failed = []
     for name in options.checkpoints:
         try:
@@ -116,8 +125,11 @@ def main() -> None:
         print(name, flush=True)
         with tempfile.TemporaryDirectory() as work:
             make(source, Path(work))
+            # AutoTokenizer replaces the pipeline in Llama 2's tokenizer.json, and then omits the space after special tokens.
+            tokenizer = library.PreTrainedTokenizerFast.from_pretrained(work)
+            asked = conversations(has_template=tokenizer.chat_template is not None)
             ours = programs.ours(options.program, None, work, asked, TOKENS)
-            if not agrees("transformers", ours, reference(Path(work), asked), least=1):
+            if not agrees("transformers", ours, reference(Path(work), tokenizer, asked), least=1):
                 failed.append(name)
     sys.exit(f"error: transformers disagrees on: {', '.join(failed)}" if failed else 0)
 
