@@ -69,10 +69,10 @@ class ArmMeasurement(Measurement):
 
 
 def measurement(setting: str, arm: str, seed: int, options: argparse.Namespace) -> Measurement:
-    """The run of an arm; with all answers, and the same time, model and test rows, it is the one of `bench-improve`, in its record."""
+    """The run of an arm; with all answers, and the same time, model and test rows, it is a recorded one of `bench-improve`."""
     job = JOBS.get(setting)
     if arm == ALL and job is not None and job.minutes == options.minutes and not options.validation and not options.model:
-        shared = {"only": OURS, "record": Path(__file__).with_name("record.json")}
+        shared = {"only": OURS, "record": Path(__file__).with_name("ceilings.json")}
         return Measurement(setting, job, argparse.Namespace(**vars(options) | shared))
     return ArmMeasurement(setting, arm, seed, options)
 
