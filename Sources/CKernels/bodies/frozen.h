@@ -60,7 +60,7 @@ static void kernel_thaw(int form, long start, long rows, long K, const void *pan
     }
 }
 
-// sums[ROWS][32] accumulate (or are set to) Σ_k A[i][k] · B[k], k in order. Meanwhile, `step` bytes from `ahead` on are fetched for each k.
+// sums[rows][32] accumulate (or are set to) Σ_k A[i][k] · B[k], k in order. Meanwhile, `step` bytes from `ahead` on are fetched for each k.
 INLINE void chain_tile(int rows, long K, const float *A, long lda, const float *B, float *sums, int goes_on, const char *ahead, long step) {
     const int vectors = TILE_COLUMNS / 16;
     for (int half = 0; half < CK_PANEL; half += TILE_COLUMNS) {

@@ -25,7 +25,7 @@ static void kernel_pack(const float *B, long ldb, long K, long N, int transposed
     }
 }
 
-// The rows of A that one pointer addresses, and the k that are taken between two increments of the pointers.
+// One pointer into A serves POINTER_ROWS rows, and advances once every UNROLLED_STEPS values of k.
 enum { POINTER_ROWS = 4, UNROLLED_STEPS = 4 };
 
 // The position of a tile in its operands. A's element (i, k) lies at i · lda + k, or at k · lda + i if A is transposed.
@@ -67,7 +67,7 @@ INLINE void add_products(int rows, int vectors, int transposed, long K, const fl
 
 // TILE_ROWS × TILE_COLUMNS outputs live in registers: 12 × 32 of AVX-512's 32, 6 × 16 of AVX2's 16. Their destination is fetched
 // into the cache while they are summed; so is the next input, of which each tile of rows asks for a part: from `ahead` on, `step`
-// floats for each k. Of a narrow matrix, as those of adapters are, only the first `columns` are computed.
+// floats for each k. Of a narrow matrix, as those of adapters are, only the first `columns` are computed. One of A's strides is 1.
 INLINE void product_tile(int rows, long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,
                          const float *addend, long ld_addend, const float *ahead, long step, long columns) {
     // Few rows take the whole panel, or the multipliers would wait for each other's results.
