@@ -42,6 +42,16 @@ struct EmbeddedPolicyTests {
         }
     }
 
+    @Test("fewer long prompts are continued together under a grammar or a penalty")
+    func longPrompts() throws {
+        let transformer = try TinyModel.make(seed: 1, context: 64).transformer
+        let long = 800_000_000 / transformer.cacheBytes(ofRow: 1_024) * 1_024
+        let batches: [[Int]] = [[9, 9, 9, 9], [9, long, long, long], [3 * long], []]
+        let limits = batches.map { EmbeddedEngine.Limits(for: transformer, prompts: $0, maximumTokens: 8, cores: Cores(2)) }
+        #expect(limits.map(\.rows) == [4, 2, 1, 1])
+        #expect(limits.map(\.waiting) == [4, 4, 1, 1])
+    }
+
     @Test("a frequency penalty keeps greedy responses from repeating tokens, and leaves samples as they are")
     func greedyPenalty() async throws {
         let policy = try policy()

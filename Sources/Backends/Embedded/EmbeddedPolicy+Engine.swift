@@ -1,5 +1,6 @@
 package import Autodidact
-import LanguageModel
+package import LanguageModel
+package import Tensors
 
 // The sampler of training knows no grammars, penalties or mixes by row, so these requests go to a serving engine on the same weights.
 extension EmbeddedPolicy: GrammarPolicy {
@@ -25,13 +26,11 @@ extension EmbeddedPolicy: GrammarPolicy {
     func sampleInEngine(
         _ requests: [SamplingRequest], options: SamplingOptions, constraints: [TextConstraint]?, penalty: Float
     ) async throws -> [[Completion]] {
-        let sequences = max(1, requests.reduce(0) { $0 + $1.count })
-        let context = min(contextLength, (requests.map(\.prompt.count).max() ?? 1) + options.maximumTokens)
-        let rows = min(sequences, EmbeddedEngine.rows(of: model.transformer, context: context, cores: cores, cacheBytes: .max))
-        let engine = EmbeddedEngine(
-            model, conversation: conversation, adapter: adapter, limits: .init(context: context, rows: rows, waiting: sequences),
-            cores: cores
-        ).routing(by: router).penalizing(by: penalty)
+        // A prompt without samples must fit into the context too.
+        let lengths: [Int] = requests.flatMap { repeatElement($0.prompt.count, count: max(1, $0.count)) }
+        let limits = EmbeddedEngine.Limits(for: model.transformer, prompts: lengths, maximumTokens: options.maximumTokens, cores: cores)
+        let engine = EmbeddedEngine(model, conversation: conversation, adapter: adapter, limits: limits, cores: cores)
+            .routing(by: router).penalizing(by: penalty)
         async let running: Void = engine.run()
         let completions = try await withThrowingTaskGroup(of: (Int, [[Completion]]).self) { group in
             for index in requests.indices {
@@ -46,6 +45,15 @@ extension EmbeddedPolicy: GrammarPolicy {
         engine.stop()
         await running
         return completions.sorted { $0.0 < $1.0 }.flatMap(\.1)
+    }
+}
+
+extension EmbeddedEngine.Limits {
+    /// The limits for one sequence from each prompt of these lengths, within the same memory as `Sampler`.
+    package init(for transformer: Transformer, prompts lengths: [Int], maximumTokens: Int, cores: Cores) {
+        let context = min(transformer.architecture.contextLength, (lengths.max() ?? 1) + maximumTokens)
+        let rows = min(transformer.rowsFitting(prompts: lengths), transformer.rowsTogether(capacity: context, cores: cores))
+        self.init(context: context, rows: rows, waiting: max(1, lengths.count))
     }
 }
 

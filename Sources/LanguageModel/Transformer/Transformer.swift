@@ -335,7 +335,7 @@ extension Transformer {
     }
 
     /// How many of the longest prompts have their keys and values within 2 GiB, or the size of the weights in fp32; at least one.
-    func rowsFitting(prompts lengths: [Int], caches: Int = 1) -> Int {
+    package func rowsFitting(prompts lengths: [Int], caches: Int = 1) -> Int {
         var room = max(Self.promptCacheLimit, parameters.count * MemoryLayout<Float>.size)
         var rows = 0
         for length in lengths.sorted(by: >) {
