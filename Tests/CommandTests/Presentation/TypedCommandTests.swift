@@ -46,6 +46,8 @@ extension CommandLineTests {
             ("autodidact check 1", .words(["check", "sums.jsonl", "--verifier", "number"])),
             ("autodidact export 1 ", .words(["export", run, "--model", "first"])),
             ("autodidact export 1 --model DIR", .words(["export", run, "--model", "DIR"])),
+            // `NamedAdapterTests` runs it with adapters of its own.
+            ("autodidact run 1 --adapter NAME=DIR", .parsed),
             ("autodidact run 1 --task 1", .words(["plan", "grpo"] + sums)),
             ("autodidact run 1 --task 1 --generations 1 --seed 1", .words(["plan", "raft", "--generations", "2", "--seed", "1"] + sums)),
             ("autodidact run NAME --task TASK", .words(["plan", "raft", "--task", "arithmetic"])),
@@ -90,10 +92,15 @@ extension CommandLineTests {
             ("autodidact runs delete 1", .words(["runs", "delete", run])), ("autodidact pretrain --steps 1 --seed 1", .parsed),
         ]
 
-        @Test("do what they say")
-        func typed() async throws {
+        /// Apart from `typed`, which is a long test and does not run with every commit.
+        @Test("are all listed")
+        func listed() {
             let known = Set(Self.typings.map(\.advised))
             for advised in AdvisedCommandTests.inMessages { #expect(known.contains(advised.text), "type it here: \(advised)") }
+        }
+
+        @Test("do what they say")
+        func typed() async throws {
             try await Workplace.with { place in
                 try SumsFile.write(in: place)
                 try SumsFile.write(
