@@ -52,7 +52,7 @@ extension EmbeddedEngine.Limits {
     /// The limits for one sequence from each prompt of these lengths, within the same memory as `Sampler`.
     package init(for transformer: Transformer, prompts lengths: [Int], maximumTokens: Int, cores: Cores) {
         let context = min(transformer.architecture.contextLength, (lengths.max() ?? 1) + maximumTokens)
-        let rows = min(transformer.rowsFitting(prompts: lengths), transformer.rowsTogether(capacity: context, cores: cores))
+        let rows = transformer.rowsTogether(prompts: lengths, capacity: context, cores: cores)
         self.init(context: context, rows: rows, waiting: max(1, lengths.count))
     }
 }

@@ -121,8 +121,8 @@ public final class Sampler: Sendable {
         base?.prefixes.beginRound(awaiting: requests.map(\.prompt))
         transformer.prepare(cores: cores, forBackward: false)
         if isTogether {
-            let fitting = transformer.rowsFitting(prompts: entries.map { requests[$0.request].prompt.count }, caches: job.caches)
-            let most = min(fitting, transformer.rowsTogether(bytesOfRow: job.bytesOfRow, cores: cores))
+            let lengths = entries.map { requests[$0.request].prompt.count }
+            let most = transformer.rowsTogether(prompts: lengths, capacity: job.capacity, caches: job.caches, cores: cores)
             // As many in the last batch as in the first, if they end together.
             let batches = max(1, (entries.count + most - 1) / most), rows = (entries.count + batches - 1) / batches
             let queue = ContinuationQueue(entries[...])

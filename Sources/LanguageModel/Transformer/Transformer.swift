@@ -334,8 +334,14 @@ extension Transformer {
         return max(Self.fewestRows, min(parameters.count * MemoryLayout<Float>.size / slot, Self.mostRows))
     }
 
+    /// How many sequences `cores` continue at the same time from prompts of these lengths, within the memory for keys and values.
+    package func rowsTogether(prompts lengths: [Int], capacity: Int, caches: Int = 1, cores: Cores) -> Int {
+        let efficient = rowsTogether(bytesOfRow: cacheBytes(ofRow: capacity, caches: caches), cores: cores)
+        return min(efficient, rowsFitting(prompts: lengths, caches: caches))
+    }
+
     /// How many of the longest prompts have their keys and values within 2 GiB, or the size of the weights in fp32; at least one.
-    package func rowsFitting(prompts lengths: [Int], caches: Int = 1) -> Int {
+    func rowsFitting(prompts lengths: [Int], caches: Int = 1) -> Int {
         var room = max(Self.promptCacheLimit, parameters.count * MemoryLayout<Float>.size)
         var rows = 0
         for length in lengths.sorted(by: >) {
