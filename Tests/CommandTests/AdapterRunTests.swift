@@ -12,11 +12,14 @@ extension CommandLineTests {
                 "evaluation.samplesPerProblem=2", "evaluation.sealedProblems=40", "adapter.rank=4",
             ]
 
-        @Test("killed while it trains goes on to the same factors, which leave as a directory for PEFT and as a merged model")
-        func whole() async throws {
-            let whole = try await Workplace.with { try await Program.run(Self.arguments, in: $0.folder) }
+        @Test(
+            "killed while it trains goes on to the same factors, which leave as a directory for PEFT and as a merged model",
+            arguments: [[], ["training.optimizer=muon", "training.frozenShare=0.4"]])
+        func whole(settings: [String]) async throws {
+            let arguments = Self.arguments + settings
+            let whole = try await Workplace.with { try await Program.run(arguments, in: $0.folder) }
             try await Workplace.with { place in
-                let program = place.start(Self.arguments)
+                let program = place.start(arguments)
                 #expect(await program.reaches { $0.contains("generation 2 of 2") })
                 program.send(SIGKILL)
                 #expect(try await program.end().wasKilled)

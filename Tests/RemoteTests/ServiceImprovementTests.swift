@@ -32,7 +32,7 @@ struct ServiceImprovementTests {
     }
 
     @Test(
-        "trains its stages there, and answers a file from there",
+        "trains its stages there, goes on after a stop, and answers a file from there",
         arguments: [(JobKind.labels, FakeTraits.plain), (.shortAnswers, .plain), (.shortAnswers, .transitional)])
     func stages(kind: JobKind, traits: FakeTraits) async throws {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-\(UUID().uuidString)")
@@ -52,7 +52,11 @@ struct ServiceImprovementTests {
             var request = ImprovementRequest(file: file.path, seconds: 86_400, model: "tinker+\(url)/\(FakeService.baseModel)")
             request.kind = kind
             request.settings = ["backend.tokenizer=\(folder.path)", "recipe.learningRate=0.1"]
-            let result = try await request.run(in: store)
+            // The note comes from within the task, which cancels itself.
+            let stopping = RunEnvironment { if $0.hasPrefix("Stage 1 was") { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } } }
+            let stopped = Task { [request] in try await request.run(in: store, environment: stopping) }
+            await #expect(throws: CancellationError.self) { try await stopped.value }
+            let result = try await ImprovementRequest.resume("last", in: store, environment: RunEnvironment())
             _ = try await ApplyRequest(run: "last", file: file.path, output: output.path).run(in: store)
 
             try Data(("text,answer\n" + rows.map { $0.replacing("B,c", with: "B,d") }.joined()).utf8).write(to: file)

@@ -14,15 +14,19 @@ struct LongSequenceTests {
     func sameBits(family: ToyFamily, hasAdapter: Bool) {
         let transformer = ToyTransformer.make(family: family)
         let adapter = hasAdapter ? ToyAdapter.make(transformer) : nil
-        func gradient(limit: Int) -> [Float] {
+        func gradient(limit: Int, frozenBlocks: Int) -> [Float] {
             let trainer = Trainer(transformer, adapter: adapter, cores: Cores(2), activationLimit: limit)
+            trainer.frozenBlocks = frozenBlocks
             _ = trainer.accumulateApart(Self.batch, evaluate: Self.slopes)
             if trainer.canSharePrefixes(of: Self.batch) {
                 _ = trainer.accumulateSharingPrefixes(Self.batch, isSeparable: true, evaluate: Self.slopes)
             }
             return trainer.lanes[0].completed().floats
         }
-        #expect(gradient(limit: 1).isIdentical(to: gradient(limit: Trainer.activationLimit)))
+        for frozen in hasAdapter ? [0, 1] : [0] {
+            let stored = gradient(limit: Trainer.activationLimit, frozenBlocks: frozen)
+            #expect(gradient(limit: 1, frozenBlocks: frozen).isIdentical(to: stored), "\(frozen) frozen blocks")
+        }
     }
 
     @Test("checkpointing frees most activations of a deep model")
