@@ -35,6 +35,9 @@ def plays_many() -> bool:
         return False
     print(flush=True)  # ends a line that an import left open
     if mode == "one":
+        # With many episodes, the same read would take the first request, and the agent would wait for it forever.
+        if not sys.stdin.readline():
+            sys.exit("error: the agent has read its goal too early; read it after start_once(), or take it from play's argument")
         print('{"episodes": "many"}')
         sys.exit()
     return True

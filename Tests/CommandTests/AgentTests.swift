@@ -201,7 +201,8 @@ extension CommandLineTests {
                     \(keyword) play(goal, key):
                         print("a log without an end", end="", flush=True)
                         assert sys.stdin.read() == ""
-                        if os.path.exists("broken"): raise KeyError("mine")
+                        if os.path.exists("broken"): {}["mine"]
+                        if os.path.exists("shared"): key = os.environ["OPENAI_API_KEY"]
                         reply = post("chat/completions", key, messages=[{"role": "user", "content": goal["question"]}], max_tokens=1)
                         return {"correct": "choices" in reply}
                     serve_episodes(play)
@@ -211,9 +212,22 @@ extension CommandLineTests {
                 let arguments = Self.evaluation + ["--problems", "3"]
                 let outcome = try await Program.run(arguments, in: place.folder)
                 #expect(outcome.code == 0 && outcome.output.contains("0 unscorable") && outcome.output.contains("100.0"), "\(outcome)")
+                #expect(!outcome.errors.contains("each episode's own key"), "\(outcome)")
+                try Data().write(to: place.folder.appendingPathComponent("shared"))
+                let shared = try await Program.run(arguments, in: place.folder)
+                #expect(shared.errors.ranges(of: "send each episode's own key").count == 1, "\(shared)")
                 try Data().write(to: place.folder.appendingPathComponent("broken"))
                 let broken = try await Program.run(arguments, in: place.folder)
-                #expect(broken.failed(2, naming: "goals.jsonl:", "KeyError: 'mine'"), "\(broken)")
+                #expect(broken.failed(2, naming: "goals.jsonl:", "KeyError: 'mine'") && !broken.errors.contains("^^"), "\(broken)")
+            }
+        }
+
+        @Test("an agent that reads its goal before it starts once is told so")
+        func earlyGoal() async throws {
+            try await with("from start_once import start_once\nstart_once()") { place in
+                try copyHelper(to: place)
+                let outcome = try await Program.run(Self.evaluation + ["--problems", "3"], in: place.folder)
+                #expect(outcome.failed(2, naming: "read it after start_once()"), "\(outcome)")
             }
         }
 

@@ -86,7 +86,8 @@ struct ApplyCommand: AsyncParsableCommand {
             let unanswered =
                 summary.unanswered > 0
                 ? "; no response in \(counted(summary.unanswered, "row")) whose prompt is empty, too long or refused" : ""
-            let precision = summary.precision.map { " at precision \($0.rawValue)" } ?? ""
+            let weights = request.uses8BitWeights ? " with 8-bit weights" : ""
+            let precision = summary.precision.map { " at precision \($0.rawValue)\(weights)" } ?? ""
             let way: String = summary.solver.map { " with solver \($0)" } ?? summary.winner.map { " with its \($0.shown)" } ?? ""
             let origin = (RunStore.resemblesID(summary.runID) ? "run " : "model ") + summary.runID
             let source = summary.improvement.map { "improvement \($0.shown)" } ?? origin

@@ -96,8 +96,8 @@ enum Notice {
     static func line(on event: LoopEvent, advice: String?) -> String? {
         switch event {
         case .verdictMissing(let phase, let cause):
-            "warning: a response could not be judged: \(cause.shown); \(phase == .evaluate ? "an evaluation" : "a generation") of which "
-                + "more than 2 % cannot, and five or more, stops the work"
+            "warning: a response could not be judged: \(cause.shown); the work stops if that happens to at least five responses "
+                + "and to more than 2 % of \(phase == .evaluate ? "an evaluation" : "a generation")"
         case .baseline(let result) where result.outcomes.allSatisfy { $0.correct == 0 && $0.greedy != true }:
             "note: no response of the base to the held-out problems was judged right" + (advice.map { "; \($0)" } ?? "")
         case .generationCommitted(let record): notes(on: record.metrics)

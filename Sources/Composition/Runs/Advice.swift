@@ -36,9 +36,10 @@ package enum Advice {
         let responses = result.responses
         guard let cutOff = result.cutOff, cutOff > 0, cutOff * (takesLimit ? 10 : 2) >= responses else { return nil }
         if let advice = cutByContext(result) { return advice }
+        let limit = "the limit of \(counted(maximumTokens, "token"))" + (result.calls == nil ? "" : " or at the agent's own")
         let finding =
-            "\(cutOff) of \(counted(responses, "response")) were cut off at the limit of \(counted(maximumTokens, "token")), which a model "
-            + "that thinks first may use up before it answers"
+            "\(cutOff) of \(counted(responses, "response")) were cut off at \(limit), which a model that thinks first may use up before "
+            + "it answers"
         return finding + (takesLimit ? "; allow more with --maximum-tokens" : "") + (result.calls == nil ? "" : ownLimit)
     }
 

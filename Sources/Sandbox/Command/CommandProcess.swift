@@ -125,7 +125,9 @@ enum CommandFault: Error, Hashable, Sendable, CustomStringConvertible {
 
     /// The end of a program's standard error, in which a traceback names the exception.
     static func end(of errors: String) -> String {
-        let words = errors.split(whereSeparator: \.isWhitespace).joined(separator: " ")
+        // Python underlines the failing expression, which means nothing once the lines are joined.
+        let lines = errors.split(whereSeparator: \.isNewline).filter { line in !line.allSatisfy { " ^~".contains($0) } }
+        let words = lines.flatMap { $0.split(whereSeparator: \.isWhitespace) }.joined(separator: " ")
         return words.isEmpty ? "" : "; the end of its error output: \(String(words.unicodeScalars.suffix(200)).shown)"
     }
 }

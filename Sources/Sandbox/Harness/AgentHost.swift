@@ -39,6 +39,8 @@ final class AgentHost: Sendable {
 
     /// The environment variable that tells an agent whether it plays `one` episode or `many`.
     static let variable = "AUTODIDACT_EPISODES"
+    /// The value of `OPENAI_API_KEY` in the process, which belongs to no episode.
+    static let placeholderKey = "sk-no-episode"
 
     private let child: ChildProcess
     private let state = Mutex(State())
@@ -60,7 +62,7 @@ final class AgentHost: Sendable {
         var variables = variables
         variables[Self.variable] = "many"
         // This replaces a real key of the user's, as an episode's key does.
-        variables["OPENAI_API_KEY"] = "sk-no-episode"
+        variables["OPENAI_API_KEY"] = Self.placeholderKey
         child = command.start(adding: variables, output: OutputBuffer(unread: Self.mostUnread))
         Task { await self.readReplies() }
     }

@@ -15,7 +15,8 @@ package final class AgentProgram: HarnessProgram {
         var startsOnce = false
         /// The processes that have been started for that; new episodes go to the last.
         var hosts: [AgentHost] = []
-        var hasWarned = false
+        /// The warnings that have been given.
+        var warnings: Set<String> = []
     }
 
     private let command: UserCommand
@@ -44,7 +45,7 @@ package final class AgentProgram: HarnessProgram {
         let server = Task { [endpoint, weak self] in
             defer { listening.finish() }
             try await endpoint.serve { [weak self] key in
-                self?.state.withLock { $0.episodes[key] }
+                self?.episode(withKey: key)
             } listening: {
                 listening.yield($0)
             }
@@ -105,12 +106,18 @@ package final class AgentProgram: HarnessProgram {
     fileprivate func startOnce() { state.withLock { $0.startsOnce = true } }
 
     fileprivate func warnOfConstraint() {
-        let isFirst = state.withLock { state in
-            defer { state.hasWarned = true }
-            return !state.hasWarned
+        warnOnce("the agent asks for a response format, a required tool call or strict tools, which only a local model is held to")
+    }
+
+    private func episode(withKey key: String) -> AgentEpisode? {
+        if key == AgentHost.placeholderKey {
+            warnOnce("the agent starts once, so its OPENAI_API_KEY is refused; send each episode's own key, which is play's api_key")
         }
-        guard isFirst else { return }
-        notify("warning: the agent asks for a response format, a required tool call or strict tools, which only a local model is held to")
+        return state.withLock { $0.episodes[key] }
+    }
+
+    private func warnOnce(_ warning: String) {
+        if state.withLock({ $0.warnings.insert(warning).inserted }) { notify("warning: " + warning) }
     }
 }
 

@@ -21,10 +21,10 @@ struct NoticeTests {
         let cause = "check.py ended with code 1\nbefore its verdict \u{1B}[2J" + String(repeating: "x", count: 9_999)
         let line = try #require(Notice.line(on: .verdictMissing(phase: .evaluate, cause: cause), advice: nil))
         #expect(line.hasPrefix("warning: a response could not be judged: check.py ended with code 1"))
-        #expect(line.hasSuffix("an evaluation of which more than 2 % cannot, and five or more, stops the work"))
+        #expect(line.hasSuffix("the work stops if that happens to at least five responses and to more than 2 % of an evaluation"))
         #expect(!line.contains("\n") && !line.contains("\u{1B}") && line.count < 500)
         let other = try #require(Notice.line(on: .verdictMissing(phase: .verify, cause: "crash"), advice: nil))
-        #expect(other.contains("crash; a generation of which"))
+        #expect(other.contains("crash; the work stops") && other.hasSuffix("of a generation"))
     }
 
     @Test("how far a service's sampler and trainer were apart, with each generation that has such figures")
