@@ -10,7 +10,7 @@ import http.client
 import json
 import subprocess
 import tempfile
-from dataclasses import asdict, dataclass
+from dataclasses import asdict, dataclass, replace
 from pathlib import Path
 
 import numpy as np
@@ -100,14 +100,16 @@ def main() -> None:
     parser.add_argument("job", choices=["banking", "bookings", "commands", "descriptions", "entities", "geography", "summaries", "sums"])
     parser.add_argument("arms", nargs="+", type=Arm.parse, metavar="RATE,RANK,BATCH[,OPTIMIZER,FROZEN]", help="the first is the baseline")
     parser.add_argument("--tokens", type=int, default=24_000, help="the tokens that each arm trains on")
+    parser.add_argument("--model", help="a model instead of SmolLM2-135M")
     parser.add_argument("--program", default=str(Path(__file__).resolve().parents[2] / ".build/release/autodidact"))
     parser.add_argument("--record", type=Path, default=Path(__file__).with_suffix(".jsonl"), help="the arms so far, which are not repeated")
     options = parser.parse_args()
-    trial = Trial(JOBS[options.job], options.tasks, options.program)
+    model = {"model": options.model} if options.model else {}
+    trial = Trial(replace(JOBS[options.job], **model), options.tasks, options.program)
     recorded = [json.loads(line) for line in options.record.read_text(encoding="utf-8").splitlines()] if options.record.exists() else []
     entries: list[Row] = []
     for arm in options.arms:
-        conditions = {"job": options.job, "tokens": options.tokens, **asdict(arm)}
+        conditions = {"job": options.job, "tokens": options.tokens, **model, **asdict(arm)}
         entry = next((entry for entry in recorded if entry["conditions"] == conditions), None)
         if entry is None:
             entry = {"conditions": conditions, **trial.measure(arm, options.tokens)}
