@@ -97,6 +97,19 @@ struct FittedRunTests {
         #expect(stated.settings(at: 0.01)["recipe.steps"] == "5000")
     }
 
+    @Test("sizes a first generation that only imitates apart from the later ones, and plans a second one")
+    func preparation() {
+        let defaults = TrainingDefaults(settings: [:], rate: 1e-3, batch: 8)
+        let judge = RecipeSizing(EvoPresent.self, given: [:], defaults: defaults, isAdapted: true)
+        let settings = judge.settings(at: [0.5, 0.1, 0.1])
+        #expect(settings["recipe.seeds.cases"] == "300" && settings["recipe.steps"] == "3")
+        #expect(judge.beginsWithPreparation)
+
+        let plain = RecipeSizing(GRPO.self, given: [:], defaults: defaults, isAdapted: true)
+        #expect(plain.settings(at: [0.5, 0.1]) == plain.settings(at: 0.1))
+        #expect(!plain.beginsWithPreparation)
+    }
+
     @Test("names a longer limit if not even the smallest generation fits, and stores nothing")
     func tooShort() async throws {
         var request = try request("sft")
@@ -119,5 +132,15 @@ struct FittedRunTests {
         #expect(pace.generations(after: 1, lastSeconds: 0, isGaining: true) == 8)
         clock.advance(by: .seconds(90))
         #expect(pace.generations(after: 2, lastSeconds: 90, isGaining: true) == 2)
+    }
+
+    @Test("tries three candidates if the time allows, although it planned only one")
+    func patience() {
+        let clock = ManualClock()
+        let pace = GenerationPace(watch: Stopwatch(clock: clock), deadline: 100, planned: 1, most: 8)
+        clock.advance(by: .seconds(20))
+        #expect(pace.generations(after: 1, lastSeconds: 10, isGaining: false) == 3)
+        #expect(pace.generations(after: 1, lastSeconds: 70, isGaining: false) == 2)
+        #expect(pace.generations(after: 3, lastSeconds: 10, isGaining: false) == 3)
     }
 }

@@ -28,20 +28,29 @@ struct FittedSizing {
         try shrinking.validRecipe(at: shrinking.smallestSize) ?? sizing.recipe(at: smallest)
     }
 
+    /// The fewest generations in which the recipe's method acts.
+    var fewestGenerations: Int { sizing.beginsWithPreparation ? min(2, run.settings.generations) : 1 }
+
     /// The sequences of the smallest first generation.
     func fewestSequences() throws -> Double { try sizing.recipe(at: smallest).sequences(ofGeneration: 1) }
 
     /// The settings at which each generation has about so many sequences, or fewer if the task has too few rows for that.
     func settings(forSequences sequences: Double, generations: Int) throws -> [String: String] {
-        // All generations have one size, and the first two may differ from the others.
-        var size = (1...min(generations, 3)).map { sizing.size(forSequences: sequences, generation: $0, from: smallest) }.min() ?? smallest
-        while size > smallest && !suitsTask(at: size) { size = max(smallest, 0.9 * size) }
-        return sizing.settings(at: size)
+        // The first two generations may differ from the others.
+        let size_G = (1...min(generations, 3)).map { sizing.size(forSequences: sequences, generation: $0, from: smallest) }
+        var ceiling = size_G.max() ?? smallest
+        var settings = sizing.settings(at: size_G)
+        while ceiling > smallest && !suitsTask(with: settings) {
+            ceiling = max(smallest, 0.9 * ceiling)
+            settings = sizing.settings(at: size_G.map { min($0, ceiling) })
+        }
+        return settings
     }
 
-    /// Whether the recipe accepts the task at a size; if it does at none, composing the run reports the reason.
-    private func suitsTask(at size: Double) -> Bool {
-        guard let recipe = sizing.validRecipe(at: size), (try? recipe.checkSettings(on: run.family, levels: run.settings.levels)) != nil
+    /// Whether the recipe accepts the task with these settings; if it does at no size, composing the run reports the reason.
+    private func suitsTask(with settings: [String: String]) -> Bool {
+        guard let recipe = sizing.validRecipe(with: settings),
+            (try? recipe.checkSettings(on: run.family, levels: run.settings.levels)) != nil
         else { return false }
         let budget = recipe.budget(ofGeneration: 1, stepsPerEpisode: 1)
         guard budget.episodes + budget.continuations == 0, let rows = run.task.count(.train, levels: run.settings.levels) else {

@@ -11,7 +11,7 @@ struct GenerationPace: Sendable {
     /// The most generations whose episodes the store keeps.
     let most: Int
 
-    /// A run exceeds its plan only while one of so many last candidates was ahead and kept.
+    /// A run with time left tries at least so many candidates, and exceeds its plan while one of so many last ones was ahead and kept.
     private static let patience = 3
     /// The share of a generation that may end after the deadline.
     private static let overrun = 0.2
@@ -20,14 +20,14 @@ struct GenerationPace: Sendable {
     func generations(after records: [GenerationRecord]) -> Int {
         generations(
             after: records.count, lastSeconds: records.last?.seconds.total ?? 0,
-            isGaining: records.suffix(min(planned, Self.patience)).contains {
+            isGaining: records.suffix(Self.patience).contains {
                 $0.decision.outcome == .promoted && $0.decision.comparison.meanAtK.value > 0
             })
     }
 
     func generations(after done: Int, lastSeconds: Double, isGaining: Bool) -> Int {
         let room = (deadline - watch.seconds) / max(lastSeconds, 1e-9) + Self.overrun
-        let allowed = max(0, (isGaining ? most : planned) - done)
+        let allowed = max(0, (isGaining ? most : min(most, max(planned, Self.patience))) - done)
         return done + Int(min(Double(allowed), max(0, room)))
     }
 }

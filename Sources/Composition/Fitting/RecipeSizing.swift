@@ -79,6 +79,36 @@ package struct RecipeSizing: Sendable {
         }
     }
 
+    /// The settings for first generations that can afford different sizes.
+    ///
+    /// A count takes the smallest size among the generations that it affects. So a first generation that only learns given answers
+    /// is not held to the size of the later ones, which sample.
+    package func settings(at size_G: [Double]) -> [String: String] {
+        let least = settings(at: size_G.min() ?? 1)
+        var chosen = least
+        for key in counts.keys.sorted() {
+            let affected = affectedGenerations(among: size_G.count, by: key, at: least)
+            guard let size = affected.map({ size_G[$0 - 1] }).min() else { continue }
+            var grown = chosen
+            grown[key] = settings(at: size)[key]
+            if validRecipe(with: grown) != nil { chosen = grown }
+        }
+        return chosen
+    }
+
+    /// Whether the first generation only prepares the method, so that a run needs a second one.
+    package var beginsWithPreparation: Bool {
+        counts.keys.contains { affectedGenerations(among: 2, by: $0, at: settings(at: 1)) == [2] }
+    }
+
+    /// The numbers of the first generations whose sequences grow with a count; none if it cannot grow alone.
+    private func affectedGenerations(among generations: Int, by key: String, at settings: [String: String]) -> [Int] {
+        guard let count = settings[key].flatMap(Int.init), let before = validRecipe(with: settings),
+            let after = validRecipe(with: settings.merging([key: "\(2 * count)"]) { $1 })
+        else { return [] }
+        return (1...generations).filter { before.sequences(ofGeneration: $0) != after.sequences(ofGeneration: $0) }
+    }
+
     /// The recipe at a size.
     package func recipe(at size: Double) throws(SettingsError) -> any Recipe { try type.configured(settings(at: size)).get() }
 
@@ -101,8 +131,11 @@ package struct RecipeSizing: Sendable {
     }
 
     /// The recipe at a size; nil if its settings are invalid there.
-    func validRecipe(at size: Double) -> (any Recipe)? {
-        guard case .success(let recipe) = type.configured(settings(at: size)) else { return nil }
+    func validRecipe(at size: Double) -> (any Recipe)? { validRecipe(with: settings(at: size)) }
+
+    /// The recipe with these settings; nil if they are invalid.
+    func validRecipe(with settings: [String: String]) -> (any Recipe)? {
+        guard case .success(let recipe) = type.configured(settings) else { return nil }
         return recipe
     }
 

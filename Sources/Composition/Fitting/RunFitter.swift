@@ -127,7 +127,8 @@ struct RunFitter: Sendable {
         asking: RunAsking
     ) async throws -> Training {
         let isFixed = keepsGenerations(of: run)
-        let fewest = isFixed ? run.settings.generations : 1
+        let sizes = FittedSizing(of: run, stated: stated, policy: policy, isAtService: model.place == .service)
+        let fewest = isFixed ? run.settings.generations : sizes.fewestGenerations
         let gate = evaluation.gateSeconds(of: run)
         let deadline = limit - evaluation.testSeconds(of: run)
         // If the evaluations alone do not fit, the user need not wait for the pilot.
@@ -135,7 +136,6 @@ struct RunFitter: Sendable {
             throw tooShort(for: run, beside: evaluation, generations: fewest, seconds: Double(fewest + 1) * Self.gatesPerPilot * gate)
         }
 
-        let sizes = FittedSizing(of: run, stated: stated, policy: policy, isAtService: model.place == .service)
         let pilot = try sizes.pilot()
         let trial = RecipePilot(run: run, policy: policy, context: context, clock: clock)
         let secondsPerSequence = try await trial.seconds(of: asking.equipping(pilot)) / pilot.sequences(ofGeneration: 1)
@@ -145,7 +145,7 @@ struct RunFitter: Sendable {
             throw tooShort(for: run, beside: evaluation, generations: fewest, seconds: Double(fewest) * smallest)
         }
 
-        let affordable = max(1, Int(min(Double(evaluation.generations), left / (2 * smallest + gate))))
+        let affordable = max(fewest, Int(min(Double(evaluation.generations), left / (2 * smallest + gate))))
         let generations = isFixed ? run.settings.generations : affordable
         let seconds = Self.plannedShare * left / Double(generations) - gate
         var settings = try sizes.settings(forSequences: seconds / secondsPerSequence, generations: generations)
