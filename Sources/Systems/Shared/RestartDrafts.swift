@@ -77,7 +77,9 @@ extension RestartingRecipe {
     public func checkSettings(on family: any TaskFamily, levels: [Int]) throws(SettingsError) {
         guard family.responseSpace != .open else { return }
         throw .noEffect(
-            key: "recipe", because: "responses to '\(family.card.slug)' are held to its labels or choices; run it on the file of rows")
+            key: "recipe",
+            because: "responses to '\(family.card.slug)' are held to its labels or choices, and leave no room for a second attempt; "
+                + "use 'run' with a --verifier, and without --test")
     }
 }
 
