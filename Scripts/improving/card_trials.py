@@ -1,44 +1,103 @@
-"""The public jobs on which the commands of the Atlas's cards run, and those commands."""
+"""The commands of each card, fitted to the job that suits its system, and those of the plain methods."""
 
 import re
-import shlex
+from dataclasses import dataclass
 from pathlib import Path
+from typing import Any
 
-from .trials import Trial
+from . import card_tables
+from .card_jobs import CARD_ROWS, LABELLING, CardJob
 
 ATLAS = Path(__file__).resolve().parents[2] / "Atlas"
-MINUTES = 5
-PLAIN = "online-rft"
+# The options that change the task, and that a plain method therefore gets too.
+FORM = re.compile(r"--(?:attempts|feedback|reward|tools|rubric) \S+|--judging")
+# The options that only a system takes.
+OWN_OPTIONS = re.compile(r" --(?:set(?: recipe\.\S+)+|(?:preferences|adapter|from) \S+)")
+Commands = tuple[str, ...]
 
 
-def card_command(system: str) -> str:
-    """The recipe and the further options of a card's first command with a time limit."""
-    card = ATLAS / f"{system}.md"
-    pattern = r"^autodidact run (\S+) --task my\.jsonl --verifier number --model DIR --time \S+(.*)$"
-    match = re.search(pattern, card.read_text(encoding="utf-8"), re.MULTILINE)
-    if match is None:
-        raise ValueError(f"{card} has no command for rows with a checkable answer; give {system} another trial")
-    return shlex.join([match[1], *shlex.split(match[2], comments=True)])
+@dataclass(frozen=True)
+class CardTrial:
+    """A system's commands on one job."""
+
+    system: str
+    job: CardJob
+    # The places of the commands among those of the card's section "On your own rows".
+    places: tuple[int, ...] = (0,)
+    # Whether the system learns the given answers, so that `sft` is its plain method.
+    reads_answers: bool = False
+    # The time limit; a recipe that refuses five minutes on one core gets more.
+    minutes: int = 5
+    # The held-out rows of a solver or an analysis.
+    analysed_rows: int = 100
+    # Whether it trains a judge. Its cases are sampled, so the run chooses their number.
+    is_judge: bool = False
+    # Changes to the commands that the job's do not cover.
+    replacements: tuple[tuple[str, str], ...] = ()
+
+    @property
+    def commands(self) -> Commands:
+        card = (ATLAS / f"{self.system}.md").read_text(encoding="utf-8")
+        section = card.partition("## On your own rows")[2].partition("\n## ")[0]
+        printed = re.findall(r"^autodidact (.*)$", section, re.MULTILINE)
+        return tuple(self.fitted(printed[place]) for place in self.places)
+
+    def fitted(self, command: str) -> str:
+        for old, new in (*self.job.replacements.items(), *self.replacements):
+            command = command.replace(old, new)
+        if "--time" not in command:
+            return f"{command} --problems {self.analysed_rows}" if command.startswith(("eval ", "study ")) else command
+        if self.is_judge:
+            return command.replace("--time 20m", f"--time {self.minutes}m")
+        command = command.replace("--time 20m", f"--time {self.minutes}m --test test.jsonl")
+        return f"{command} --set evaluation.sealedProblems={self.job.tested_rows}"
+
+    @property
+    def plain(self) -> dict[str, Commands]:
+        """The commands of the plain methods, by name; none if the last command has baselines of its own."""
+        *earlier, last = self.commands
+        if not last.startswith("run "):
+            return {}
+        if self.is_judge:
+            return {"sft": (self.fitted(f"run sft {CARD_ROWS[0]} --model DIR --time 20m --judging"),)} if "--judging" in last else {}
+        has_usual_form = "--time" in last and not FORM.search(last)
+        recipes = ["sft"] if self.reads_answers else ["online-rft", "grpo"] if has_usual_form else ["grpo"]
+        options = OWN_OPTIONS.sub("", last).split(maxsplit=2)[2]
+        models = [command for command in earlier if command.startswith("pretrain ")]
+        return {recipe: (*models, f"run {recipe} {options}") for recipe in recipes}
 
 
-def card_trial(setting: str, data: str, systems: str) -> Trial:
-    return Trial(
-        setting,
-        data=data,
-        caveat="none was tuned",
-        cost=f"`--time {MINUTES}m`",
-        first_steps=40,
-        baseline=(),
-        plain=(PLAIN,),
-        candidates={system: (card_command(system),) for system in systems.split()},
-    )
+def each(job: CardJob, systems: str, **options: Any) -> list[CardTrial]:
+    return [CardTrial(system, job, **options) for system in systems.split()]
 
 
-CARD_TRIALS = {
-    "equations": card_trial(
-        "sums",
-        "MAWPS with 60 given equations, and only results for the other rows",
-        """dpo kto sppo amft sharpening evol-rl agentgym online-rlhf upo self-reinforce cream tsr ssr-zero psec r2se xland scl score
-        confidence-critique reward-ranker nft remix spear raft copg b-star internal-consistency slim directional-preference""",
+TRIALS = [
+    *each(
+        LABELLING,
+        """dpo kto sppo nft remix spear raft copg b-star online-rlhf upo scl score confidence-critique r2se sharpening evol-rl tsr
+        ssr-zero internal-consistency slim directional-preference pit srpo rise-recursive eva agent0 c2-evo
+        auto-evolve droc onereward misevolution infinite-lr reward-ranker""",
     ),
-}
+    *each(LABELLING, "amft agentgym self-reinforce cream psec list aspl", reads_answers=True),
+    *each(LABELLING, "evopresent self-rationalization surgical-feedback", is_judge=True),
+    CardTrial("spct", LABELLING, is_judge=True, replacements=((" --preferences pairs.jsonl", ""),)),
+    *each(LABELLING, "evolve evoscale xland", minutes=12),
+    CardTrial("rlccf", LABELLING, (1,)),
+    CardTrial("comas", LABELLING, (1,)),
+    *each(LABELLING, "chemagent rain se-agent iterative-deepening cyberv srgen lyra"),
+    *each(LABELLING, "tt-si instruction-tuning-shift", analysed_rows=24),
+    CardTrial("ltm-omne", LABELLING, (1,)),
+    CardTrial("imbue", LABELLING, replacements=(("serve", "eval --task my.jsonl --verifier label"),)),
+    *each(LABELLING, "p-true criticbench correctbench realcritic generation-vs-choice rlg behavioural-science"),
+    *each(card_tables.DIGITS, "uer"),
+    *each(card_tables.DRIFTING_DIGITS, "homeostatic"),
+    *each(card_tables.PENDULUM, "a2pr hilp"),
+    *each(card_tables.CART, "spr"),
+    *each(card_tables.DIABETES, "mate-choice-gp"),
+    *each(card_tables.VISITS, "groupwise-regret"),
+    *each(card_tables.TUMOURS, "fair-one-sided"),
+    *each(card_tables.TEMPERATURES, "svi"),
+    *each(card_tables.CLICK_LOG, "online-matching reloop2"),
+    *each(card_tables.FLOWERS, "alignprop"),
+    CardTrial("prdp", card_tables.FLOWERS, (0, 1)),
+]

@@ -5,7 +5,7 @@ import json
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
-from .jobs import Job
+from .jobs import Job, Row
 from .scoring import Statistics, lead, value
 
 OURS = "ours"
@@ -49,10 +49,15 @@ class Record:
 
     def keep(self, new: Entry) -> None:
         entries = {(entry.job, entry.side): entry for entry in [*self.entries(), new]}
-        lines = [json.dumps(asdict(entries[key]), separators=(",", ":")) for key in sorted(entries)]
-        draft = self.path.with_suffix(".tmp")
-        draft.write_text("[\n" + ",\n".join(lines) + "\n]\n", encoding="utf-8")
-        draft.replace(self.path)
+        write_entries(self.path, [asdict(entries[key]) for key in sorted(entries)])
+
+
+def write_entries(path: Path, entries: list[Row]) -> None:
+    """Replaces a file by a JSON list with one entry on each line."""
+    lines = [json.dumps(entry, separators=(",", ":")) for entry in entries]
+    draft = path.with_suffix(".tmp")
+    draft.write_text("[\n" + ",\n".join(lines) + "\n]\n", encoding="utf-8")
+    draft.replace(path)
 
 
 def table_lines(job: str, ours: Entry | None, theirs: Entry | None) -> list[str]:

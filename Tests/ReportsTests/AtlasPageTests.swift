@@ -168,17 +168,16 @@ struct AtlasPageTests {
         #expect(card.contains("**loses to** the best plain method, `hard-em`: −10.0 points [−15.0, −5.0] against 70.0 %."))
     }
 
-    @Test("a card shows what its own command trained on, beside its start and the plain method")
+    @Test("a card shows its own commands as they were run, with their findings")
     func ownCommand() throws {
         let text = """
-            {"system": "nft", "variant": "nft", "model": "M", "data": "rows", "cost": "five minutes", "split": "test", "n": 270,
-            "seeds": 1, "accuracy": 60, "baseline": {"name": "its start", "accuracy": 50, "lead": 10, "low": 4, "high": 16},
-            "plain": {"name": "`online-rft`", "accuracy": 61, "lead": -1, "low": -6, "high": 4}, "training": "It learned 9 tokens."}
+            {"system": "nft", "commands": ["autodidact run nft", "autodidact export last"], "setup": "The rows are few.",
+            "findings": ["It learned 9 tokens.", "It leads."]}
             """
-        let figure = try JSONDecoder().decode(RealModelFigure.self, from: Data(text.utf8))
-        let card = try AtlasCard.markdown(try record(), page: "ATLAS.md", runs: [], figures: [figure])
-        #expect(card.contains("It learned 9 tokens.\n\n- The result **leads** its start: +10.0 points [4.0, 16.0] against 50.0 %."))
-        #expect(card.contains("is within the noise of the plain method, `online-rft`") && !card.contains("best plain method"))
+        let result = try JSONDecoder().decode(CommandResult.self, from: Data(text.utf8))
+        let card = try AtlasCard.markdown(try record(), page: "ATLAS.md", runs: [], figures: [result])
+        #expect(card.contains("```sh\nautodidact run nft\nautodidact export last\n```\n\nThe rows are few."))
+        #expect(card.contains("\n\n- It learned 9 tokens.\n- It leads.\n\n## Result in miniature"))
     }
 
     @Test("page, card and terminal show the finding and the lead beside the verdict")
@@ -318,8 +317,9 @@ struct AtlasPageTests {
             #expect(record.hasEarlierVerdict || !isCopied, "\(record.slug)")
         }
         let page = Self.root.appendingPathComponent("docs/reference/atlas.md")
-        let figures: [RealModelFigure] = try RealModelFigure.files.flatMap { try found([RealModelFigure].self, in: $0) ?? [] }
-        let files = try AtlasFile.all(for: records, users: users, runs: runs, figures: figures, folder: folder, page: page)
+        let trials: [any CardResult] = try found([RealModelFigure].self, in: RealModelFigure.file) ?? []
+        let commands: [any CardResult] = try found([CommandResult].self, in: CommandResult.file) ?? []
+        let files = try AtlasFile.all(for: records, users: users, runs: runs, figures: trials + commands, folder: folder, page: page)
         for file in files {
             let isCurrent = try String(contentsOf: file.url, encoding: .utf8) == file.text
             #expect(isCurrent, "\(file.url.lastPathComponent): run autodidact study --atlas")

@@ -57,9 +57,10 @@ public struct AtlasFolder: Sendable {
         let stored = try records(), records = try stored.map { try $0.judgedAnew() }
         let users = try found(UsersRecord.self, in: AtlasPage.usersFile)
         let runs = try found([DefaultRun].self, in: AtlasPage.runsFile) ?? []
-        let figures: [RealModelFigure] = try RealModelFigure.files.flatMap { try found([RealModelFigure].self, in: $0) ?? [] }
+        let trials: [any CardResult] = try found([RealModelFigure].self, in: RealModelFigure.file) ?? []
+        let commands: [any CardResult] = try found([CommandResult].self, in: CommandResult.file) ?? []
         for (record, before) in zip(records, stored) where record != before { try write(record) }
-        for file in try AtlasFile.all(for: records, users: users, runs: runs, figures: figures, folder: folder, page: page) {
+        for file in try AtlasFile.all(for: records, users: users, runs: runs, figures: trials + commands, folder: folder, page: page) {
             try disk.createDirectory(file.url.deletingLastPathComponent())
             try disk.writeAtomically(Data(file.text.utf8), to: file.url)
         }

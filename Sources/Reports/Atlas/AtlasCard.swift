@@ -19,7 +19,7 @@ public enum AtlasCard {
     }
 
     /// The card with those results on real models that belong to its system.
-    package static func markdown(_ record: StudyRecord, page: String, runs: [DefaultRun], figures: [RealModelFigure])
+    package static func markdown(_ record: StudyRecord, page: String, runs: [DefaultRun], figures: [any CardResult])
         throws(UnknownStudy) -> String
     {
         let system = try record.system()

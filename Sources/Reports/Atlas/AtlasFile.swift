@@ -22,7 +22,7 @@ public struct AtlasFile: Sendable, Hashable {
 
     /// The same, with results on real models on the cards.
     package static func all(
-        for records: [StudyRecord], users: UsersRecord?, runs: [DefaultRun], figures: [RealModelFigure], folder: URL, page: URL
+        for records: [StudyRecord], users: UsersRecord?, runs: [DefaultRun], figures: [any CardResult], folder: URL, page: URL
     ) throws(UnknownStudy) -> [AtlasFile] {
         let pageFolder = page.deletingLastPathComponent()
         let plots = records.flatMap(AtlasPage.plots) + [users.flatMap(AtlasPage.plot)].compactMap(\.self)

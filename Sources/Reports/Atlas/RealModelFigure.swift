@@ -1,7 +1,7 @@
 import Autodidact
 
-/// The result of a system on a real model and public rows, as `Scripts/bench-candidates` or `Scripts/bench-cards` records it.
-package struct RealModelFigure: Sendable, Hashable, Decodable {
+/// The result of a system on a real model and public rows, as `Scripts/bench-candidates` records it.
+package struct RealModelFigure: CardResult, Hashable, Decodable {
     /// Another method at the same cost, with the system's lead over it and the ends of that lead's 95 % interval, in points.
     struct Rival: Sendable, Hashable, Decodable {
         /// The method, in Markdown.
@@ -12,8 +12,7 @@ package struct RealModelFigure: Sendable, Hashable, Decodable {
         let high: Double
     }
 
-    /// The system's slug.
-    let system: String
+    package let system: String
     /// The recipe or solver, with the settings that were measured.
     private let variant: String
     private let model: String
@@ -26,42 +25,24 @@ package struct RealModelFigure: Sendable, Hashable, Decodable {
     private let seeds: Int
     /// The accuracy in per cent.
     private let accuracy: Double
-    /// The system's baseline, or for a card's command the model from which it began.
+    /// The system's baseline.
     private let baseline: Rival
     /// A method that is none of the published systems.
     private let plain: Rival
-    /// For a card's command, sentences about the training and the gate's decisions; otherwise nil.
-    private let training: String?
 
-    /// The paths of the records, relative to the folder of the Atlas.
-    package static let files = ["use/candidates.json", "use/commands.json"]
+    /// The path of the record, relative to the folder of the Atlas.
+    package static let file = "use/candidates.json"
 
-    /// The section of the system's card.
-    var section: String {
-        guard let training else {
-            return """
-                ## Result on a real model
-
-                \(introduction(method: "TEACHING.md#published-systems"))
-
-                - The system \(baseline.outcome) its baseline, \(baseline.figures).
-                - It \(plain.outcome) the best plain method, \(plain.figures).
-                """
-        }
-        return """
-            ## This card's command on a real model
-
-            \(introduction(method: "README.md#the-commands-of-the-cards")) \(training)
-
-            - The result \(baseline.outcome) \(baseline.figures).
-            - It \(plain.outcome) the plain method, \(plain.figures).
-            """
-    }
-
-    private func introduction(method page: String) -> String {
+    package var section: String {
         """
+        ## Result on a real model
+
         With \(model), `\(variant)` reached \(Figures.fixed(accuracy, 1)) % on \(data). Each method had \(cost). The figures are \
-        from \(n) \(split) rows and \(counted(seeds, "seed")), with 95 % intervals ([method](../Scripts/improving/\(page))).
+        from \(n) \(split) rows and \(counted(seeds, "seed")), with 95 % intervals \
+        ([method](../Scripts/improving/TEACHING.md#published-systems)).
+
+        - The system \(baseline.outcome) its baseline, \(baseline.figures).
+        - It \(plain.outcome) the best plain method, \(plain.figures).
         """
     }
 }
