@@ -6,7 +6,7 @@ from collections.abc import Callable
 from dataclasses import dataclass, field
 from pathlib import Path
 
-from .jobs import JOBS, STAGE, Row, executable, grouped, read_rows, write_rows
+from .jobs import JOBS, Row, executable, first_stage, grouped, read_rows, write_rows
 
 MODEL = JOBS["banking"].model
 TESTED_ROWS = 250
@@ -28,13 +28,11 @@ class CardJob:
     # The commands that make models such as DIR from those files.
     preparation: tuple[str, ...] = ()
     replacements: dict[str, str] = field(default_factory=dict)
-    tested_rows: int = TESTED_ROWS
 
 
 def fine_tuning(model: str, rows: str, steps: int, output: str) -> tuple[str, str]:
     """The commands that teach a model given answers, with the settings of the first stage of `improve`."""
-    settings = [*STAGE, "recipe.learningRate=0.002", "recipe.sequencesPerStep=8", f"recipe.steps={steps}"]
-    return f"run sft {rows} --model {model} --set {' '.join(settings)}", f"export last {output}"
+    return f"run sft {rows} --model {model} --set {' '.join(first_stage(steps))}", f"export last {output}"
 
 
 def write_splits(folder: Path, given: list[Row], others: list[Row]) -> None:

@@ -86,8 +86,7 @@ class CardRunner:
         files = self.prepared(job)
         folder = emptied(self.work / f"{job.name}-{digest(commands)}")
         for file in files.iterdir():
-            is_output = f"--output {file.name}" in " ".join(commands)
-            if not is_output and not file.name.startswith("."):
+            if not file.name.startswith("."):
                 (folder / file.name).symlink_to(file)
         began = time.monotonic()
         result = [self.output(command, folder) for command in commands][-1]

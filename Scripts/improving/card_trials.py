@@ -6,7 +6,7 @@ from pathlib import Path
 from typing import Any
 
 from . import card_tables
-from .card_jobs import CARD_ROWS, LABELLING, CardJob
+from .card_jobs import CARD_ROWS, LABELLING, TESTED_ROWS, CardJob
 
 ATLAS = Path(__file__).resolve().parents[2] / "Atlas"
 # The options that change the task, and that a plain method therefore gets too.
@@ -50,7 +50,7 @@ class CardTrial:
         if self.is_judge:
             return command.replace("--time 20m", f"--time {self.minutes}m")
         command = command.replace("--time 20m", f"--time {self.minutes}m --test test.jsonl")
-        return f"{command} --set evaluation.sealedProblems={self.job.tested_rows}"
+        return f"{command} --set evaluation.sealedProblems={TESTED_ROWS}"
 
     @property
     def plain(self) -> dict[str, Commands]:

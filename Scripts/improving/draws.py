@@ -11,7 +11,7 @@ from collections.abc import Iterable
 from pathlib import Path
 
 from .arms import ARMS
-from .jobs import STAGE, Row, executable, read_rows, responses_in, write_rows
+from .jobs import STAGE, Row, executable, first_stage, read_rows, responses_in, write_rows
 from .measurement import machine, saved_output
 from .record import Entry, Record, digest
 from .scoring import Statistics, statistics
@@ -27,10 +27,8 @@ FILLER = "sft:generations=1,steps=1"
 class Draw(ABC):
     """The rows of one seed, with the accuracies that the record has for them."""
 
-    trials = TRIALS
-
     def __init__(self, name: str, seed: int, validates: bool, options: argparse.Namespace) -> None:
-        self.trial = self.trials[name]
+        self.trial = TRIALS[name]
         self.seed = seed
         self.options = options
         self.setting = TRIAL_SETTINGS[self.trial.setting]
@@ -101,7 +99,7 @@ class Draw(ABC):
 
     def fine_tuned(self, model: str, task: list[str], steps: int) -> str:
         """The id of a run of `sft` with the settings of the first stage of `improve`."""
-        settings = [*STAGE, "recipe.learningRate=0.002", "recipe.sequencesPerStep=8", f"recipe.steps={steps}"]
+        settings = first_stage(steps)
         return str(self.autodidact(["run", "sft", "--model", model, *task, "--seed", str(self.seed), "--set", *settings])["runID"])
 
     def applied(self, model: str, options: list[str]) -> Statistics:

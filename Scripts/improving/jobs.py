@@ -115,6 +115,11 @@ JOBS = {
 }
 
 
+def first_stage(steps: int) -> list[str]:
+    """The settings of `sft` in the first stage of `improve`."""
+    return [*STAGE, "recipe.learningRate=0.002", "recipe.sequencesPerStep=8", f"recipe.steps={steps}"]
+
+
 def read_rows(path: Path) -> list[Row]:
     with path.open(encoding="utf-8", newline="") as file:
         return list(csv.DictReader(file)) if path.suffix == ".csv" else [json.loads(line) for line in file]
