@@ -140,9 +140,16 @@ extension CommandLineTests {
             // `OwnRowsTests` runs the commands for one's own rows, each on a file of its kind.
             let own = try #require(SystemCatalogue.system(named: slug)).ownUse.commands.map(\.line)
             #expect(own.allSatisfy(card.contains))
+            // Those that ran on real data name files that are not here, so they are only parsed.
+            let measured = card.components(separatedBy: "\n## ").filter { $0.hasPrefix("This card's command on real data") }
+                .flatMap { $0.split(separator: "\n") }
             for command in commands where !own.contains(String(command)) {
                 let words = command.prefix { $0 != "#" }.split(separator: " ").dropFirst(2).map(String.init)
-                await #expect(throws: Never.self, "\(command)") { try await ComposedWords.check(words) }
+                if measured.contains(command) {
+                    #expect(throws: Never.self, "\(command)") { _ = try RunCommand.parse(words) }
+                } else {
+                    await #expect(throws: Never.self, "\(command)") { try await ComposedWords.check(words) }
+                }
             }
         }
 
