@@ -128,6 +128,7 @@ extension Evaluator {
             if voters == 0 {
                 let spent = solved.reduce(0) { $0 + $1.tokens }
                 voters = max(1, Int((Double(spent) / Double(max(1, groups.sampledTokens))).rounded()))
+                work.setTotal(problems.count * (samples + voters + (policy.drawsGreedily ? 1 : 0)))
             }
             if voters > 1 {
                 let more = try await work.samples(voters - 1, of: asked, options: sampling, key: key("more"))
@@ -225,13 +226,13 @@ private struct MeasuredWork {
     private let evaluator: Evaluator
     private let policy: any Policy
     private let watch: VerdictWatch
-    private let board: LongWork
-    private let total: Int
+    private var board: LongWork
     private var limit = UnscorableLimit()
     private var (done, tokens) = (0, 0)
 
     init(_ evaluator: Evaluator, policy: any Policy, total: Int) {
-        (self.evaluator, self.policy, self.total) = (evaluator, policy, total)
+        self.evaluator = evaluator
+        self.policy = policy
         watch = VerdictWatch(nil, within: limit, isFinal: true, of: evaluator.family.verifier) { [events = evaluator.events] in
             events(.verdictMissing(phase: .evaluate, cause: $0))
         }
@@ -240,15 +241,22 @@ private struct MeasuredWork {
 
     func end() { board.end() }
 
+    /// Corrects the expected number of responses.
+    mutating func setTotal(_ total: Int) {
+        board.end()
+        board = LongWork(board.name, of: total, board.unit)
+        board.reach(done)
+    }
+
     /// Checks all verdicts once more, however few there are.
     func finish() throws { try limit.finishEvaluation() }
 
     /// Reports progress.
     private mutating func advance(by responses: Int, tokens: Int) {
         (done, self.tokens) = (done + responses, self.tokens + tokens)
-        board.reach(min(done, total))
+        board.reach(min(done, board.total))
         evaluator.meter.charge(.evaluate)
-        evaluator.events(.progress(phase: .evaluate, done: done, total: max(done, total), tokens: self.tokens))
+        evaluator.events(.progress(phase: .evaluate, done: done, total: max(done, board.total), tokens: self.tokens))
     }
 
     /// A solver's answers to problems, `count` at a time, each with its verdict.

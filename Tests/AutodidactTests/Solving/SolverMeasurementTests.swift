@@ -37,6 +37,17 @@ struct SolverMeasurementTests {
         #expect(direct.certainty.truths.count == 120 && Calibration.errors(of: direct.certainty)?.answers == 120)
     }
 
+    @Test("progress ends at its total, however many responses vote")
+    func progress() async throws {
+        let remaining = Recorder<Int>()
+        let evaluator = Evaluator(
+            family: LetterTask(), settings: EvaluationSettings(problems: 20), meter: PhaseMeter(clock: ManualClock()),
+            events: { if case .progress(_, let done, let total, _) = $0 { _ = remaining.record(total - done) } })
+        let measurement = try await evaluator.measure(Direct(), samples: 4, by: ScriptedPolicy(), on: try evaluator.problems(.heldOut))
+        #expect(measurement.voters == 1)
+        #expect(remaining.values.last == 0 && !remaining.values.dropLast().contains(0))
+    }
+
     @Test("equal measurements are equal, and other streams draw anew")
     func streams() async throws {
         let first = try await Self.measurement(of: WeightedVote(), samples: 4)
