@@ -3,7 +3,7 @@
 
 import math
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, field
 from typing import Literal
 
 import numpy as np
@@ -45,6 +45,8 @@ class CardFigure:
     # The system's standing against the best plain method; None if it has none.
     standing: Standing | None = None
     has_plain_gained: bool = False
+    # The lead of a training in numbers, which `autodidact recipes` prints.
+    comparison: Row = field(default_factory=dict)
 
 
 def stressed(standing: Standing) -> str:
@@ -114,7 +116,8 @@ def run_figure(trial: CardTrial, outcome: Outcome, plain: dict[str, Outcome]) ->
         f"It {stressed(ahead.standing)} {rival}: {ahead} against {percent(best['after'])}{pairing}. "
         f"That method changed the start by {gained}, in {plain[name].seconds} s."
     )
-    return CardFigure(kind, findings, ahead.standing, gained.low > 0)
+    figures = {"name": name, "lead": round(ahead.value, 1), "low": round(ahead.low, 1), "high": round(ahead.high, 1)}
+    return CardFigure(kind, findings, ahead.standing, gained.low > 0, {"n": len(run["after"]), "seeds": 1, "plain": figures})
 
 
 def solver_figure(result: Row) -> CardFigure:
@@ -218,6 +221,8 @@ def card_entry(trial: CardTrial, outcome: Outcome, figure: CardFigure) -> Row:
         "commands": [f"autodidact {command}" for command in trial.commands],
         "setup": trial.job.description + machine,
         "findings": figure.findings + ([CAUSES[trial.system]] if trial.system in CAUSES else []),
+        "standing": figure.standing,
+        **(figure.comparison if is_timed else {}),
     }
 
 

@@ -24,7 +24,7 @@ struct SystemGuideTests {
             #expect(Set(situation.goals.map(\.name)).count == situation.goals.count, "\(situation.name)")
             for goal in situation.goals {
                 let slugs = goal.recommended + goal.others
-                #expect(goal.start != nil || !goal.recommended.isEmpty, "\(situation.name) \(goal.name)")
+                #expect(goal.start != nil || goal.note != nil || !goal.recommended.isEmpty, "\(situation.name) \(goal.name)")
                 #expect(goal.recommended.count <= 4 && Set(slugs).count == slugs.count, "\(situation.name) \(goal.name)")
                 #expect(FileManager.default.fileExists(atPath: Self.root.appendingPathComponent(goal.page).path), "\(goal.page)")
             }
@@ -44,24 +44,14 @@ struct SystemGuideTests {
 
     @Test("the program's leads on real models are those of the Atlas")
     func leads() throws {
-        struct Figure: Decodable {
-            struct Rival: Decodable {
-                let name: String
-                let lead: Double
-                let low: Double
-                let high: Double
-            }
-
-            let system: String
-            let n: Int
-            let seeds: Int
-            let plain: Rival
-        }
-        let record = try Data(contentsOf: Self.root.appendingPathComponent("Atlas/use/candidates.json"))
-        let lines = try JSONDecoder().decode([Figure].self, from: record).sorted { $0.system < $1.system }.map { (figure: Figure) in
-            let plain = figure.plain
+        let figures = try (Self.figures("candidates") + Self.figures("commands")).filter { $0.plain != nil }
+        let bySystem = Dictionary(figures.map { ($0.system, $0) }) { tuned, _ in tuned }
+        let lines = try bySystem.values.sorted { $0.system < $1.system }.map { (figure: Figure) in
+            let plain = try #require(figure.plain)
+            let rows = try #require(figure.n)
+            let seeds = try #require(figure.seeds)
             let lead = "over: \"\(plain.name.replacing("`", with: ""))\", \(plain.lead), (\(plain.low))...(\(plain.high))"
-            return "        \"\(figure.system)\": RealModelLead(\(lead), n: \(figure.n), seeds: \(figure.seeds)),"
+            return "        \"\(figure.system)\": RealModelLead(\(lead), n: \(rows), seeds: \(seeds)),"
         }
         try Self.expect(lines, in: "Sources/Systems/Guide/RecordedLeads.swift", at: { $0.hasPrefix("        \"") })
     }
@@ -80,6 +70,12 @@ struct SystemGuideTests {
         #expect(SystemGuide.overview.contains("aspl " + lead) && labels.contains(lead))
         let loss = RealModelLead(over: "sft", -2.4, (-4.2)...(-0.4), n: 500, seeds: 1)
         #expect(loss.inWords == "lost to sft: −2.4 points [−4.2, −0.4], 500 rows, 1 seed")
+    }
+
+    @Test("a system whose card's command lost is not recommended, unless it gives up accuracy on purpose")
+    func lostCommands() throws {
+        let losers = Set(try Self.figures("commands").filter { $0.standing == "loses to" }.map(\.system))
+        #expect(losers.intersection(Self.goals.flatMap(\.recommended)) == ["fair-one-sided"])
     }
 
     @Test("advice has the first command, and the systems with their verdicts and commands")
@@ -136,6 +132,26 @@ struct SystemGuideTests {
     func overview() {
         let lines = SystemGuide.overview.split(separator: "\n", omittingEmptySubsequences: false)
         #expect(lines.count <= 24 && lines.allSatisfy { $0.count <= 110 } && lines.first?.contains("autodidact improve") == true)
+    }
+
+    /// An entry of a record of real data.
+    private struct Figure: Decodable {
+        struct Rival: Decodable {
+            let name: String
+            let lead: Double
+            let low: Double
+            let high: Double
+        }
+
+        let system: String
+        let n: Int?
+        let seeds: Int?
+        let plain: Rival?
+        let standing: String?
+    }
+
+    private static func figures(_ name: String) throws -> [Figure] {
+        try JSONDecoder().decode([Figure].self, from: Data(contentsOf: root.appendingPathComponent("Atlas/use/\(name).json")))
     }
 
     private struct Record: Decodable {

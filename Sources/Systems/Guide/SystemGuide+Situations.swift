@@ -20,8 +20,10 @@ extension SystemGuide {
                 others: ["amft", "infinite-lr"], arguments: ["teach": "run teach \(rows) --teacher TEACHER"]),
             Goal(
                 "correction", "a right second attempt", page: "guides/answering", start: "eval \(rows) --attempts 3",
-                recommended: ["correction-sft", "confidence-critique"],
-                others: ["cycle", "score", "ledex", "rise-recursive", "self", "evolve", "evoscale", "srpo", "pit", "scl"],
+                recommended: ["correction-sft"],
+                others: [
+                    "cycle", "score", "ledex", "rise-recursive", "self", "evolve", "evoscale", "srpo", "pit", "scl", "confidence-critique",
+                ],
                 note: "On SQL, second attempts did not beat new samples at equal tokens, so measure first."),
             Goal(
                 "retraction", "a model that takes back wrong steps", page: "guides/answering", recommended: ["sft"],
@@ -68,7 +70,7 @@ extension SystemGuide {
                 recommended: ["aspl"], note: "With an encoder it beat random labels on BANKING77; with the model's own guesses it lost."),
             Goal(
                 "problems", "more problems, written by the model", page: "guides/improve",
-                recommended: ["self-instruct", "self-code-align", "agent0"], others: ["eva", "c2-evo"],
+                recommended: ["self-instruct", "self-code-align"], others: ["agent0", "eva", "c2-evo"],
                 note: "Written problems have helped only on SQL so far."),
         ])
 
@@ -78,9 +80,11 @@ extension SystemGuide {
             Goal(
                 "accuracy", "a better model", page: "guides/improve",
                 start: "run grpo --task prompts.jsonl --verifier vote:number --model DIR",
-                recommended: ["ssr-zero", "sharpening"], others: ["evol-rl", "tsr", "self", "internal-consistency"],
+                recommended: [], others: ["ssr-zero", "sharpening", "evol-rl", "tsr", "self", "internal-consistency"],
                 note: "The recipes train without answers, but the gate needs some; a majority vote can supply them."),
-            Goal("peers", "models that teach each other", page: "guides/methods", recommended: ["comas"], others: ["rlccf"]),
+            Goal(
+                "peers", "models that teach each other", page: "guides/methods", recommended: [], others: ["comas", "rlccf"],
+                note: "On real rows, neither comas nor rlccf has beaten the plain training of one model."),
         ])
 
     private static let preferences = Situation(
@@ -88,9 +92,9 @@ extension SystemGuide {
         [
             Goal(
                 "alignment", "a model that follows them", page: "guides/improve", start: "improve pairs.jsonl --time 20m",
-                recommended: ["dpo", "kto"], others: ["online-rlhf", "upo", "srpo", "pit", "onereward", "anyprefer", "rlhs"],
+                recommended: [], others: ["dpo", "kto", "online-rlhf", "upo", "srpo", "pit", "onereward", "anyprefer", "rlhs"],
                 arguments: ["dpo": "run dpo \(rows) --preferences pairs.jsonl", "kto": "run kto \(rows) --preferences marked.jsonl"],
-                note: "Take dpo for pairs, and kto for single responses that are marked good or bad.")
+                note: "dpo reads pairs, and kto responses that are marked good or bad. With a verifier, online-rft beat both.")
         ])
 
     private static let agent = Situation(
@@ -119,7 +123,7 @@ extension SystemGuide {
         [
             Goal(
                 "accuracy", "a better prompt", page: "guides/prompts", start: "improve rows.csv --model openai+URL#MODEL --calls 1000",
-                recommended: ["notes", "auto-evolve", "droc"], others: ["cradle", "behavioural-science"],
+                recommended: ["notes"], others: ["auto-evolve", "droc", "cradle", "behavioural-science"],
                 arguments: Dictionary(
                     uniqueKeysWithValues: ["notes", "auto-evolve", "droc"].map {
                         ($0, "run \($0) --task my.jsonl --verifier number --model openai+URL#MODEL")
@@ -134,7 +138,7 @@ extension SystemGuide {
                 others: ["imbue", "ltm-omne"],
                 arguments: ["from-use": "serve --model DIR --learn"]),
             Goal(
-                "rules", "the same without training", page: "guides/learning", recommended: ["droc", "feedback-markov"],
+                "rules", "the same without training", page: "guides/learning", recommended: ["feedback-markov"], others: ["droc"],
                 arguments: ["droc": "serve --model DIR --learn --learn-by rules"]),
         ])
 
@@ -150,7 +154,7 @@ extension SystemGuide {
                 "insight", "to know its strengths and faults", page: "guides/measuring", start: "eval \(rows)",
                 recommended: ["p-true", "behavioural-science", "criticbench", "realcritic"],
                 others: ["correctbench", "generation-vs-choice", "instruction-tuning-shift"]),
-            Goal("skills", "adapters mixed or weighted", page: "guides/serving", recommended: ["rlg", "psec"], others: ["r2se"]),
+            Goal("skills", "adapters mixed or weighted", page: "guides/serving", recommended: ["rlg"], others: ["psec", "r2se"]),
             Goal(
                 "safety", "refusals that last", page: "background/guarantees", recommended: ["self-redteam"], others: ["misevolution"],
                 note: "Every gated run protects the refusals that a model has."),
@@ -161,7 +165,8 @@ extension SystemGuide {
         [
             Goal(
                 "generator", "new rows that score well", page: "guides/numbers", start: "pretrain denoiser --rows points.csv --output DIR",
-                recommended: ["prdp", "alignprop"], note: "prdp asks your scoring program; alignprop learns from rows with scores."),
+                recommended: ["alignprop"], others: ["prdp"],
+                note: "alignprop learns from rows with scores. With a scoring program, grpo has beaten prdp."),
             Goal("formula", "a formula for one column", page: "guides/numbers", recommended: ["mate-choice-gp"]),
         ])
 
@@ -178,8 +183,11 @@ extension SystemGuide {
                 note: "Plain training has done as well or better; svi with --set cleanShare=1 gives it."),
             Goal(
                 "fairness", "predictions that serve every group", page: "guides/numbers",
-                recommended: ["groupwise-regret", "fair-one-sided"]),
-            Goal("matching", "items recommended to users", page: "guides/numbers", recommended: ["online-matching"]),
+                recommended: ["fair-one-sided"], others: ["groupwise-regret"],
+                note: "fair-one-sided gives up accuracy on purpose. One regression with group indicators has beaten groupwise-regret."),
+            Goal(
+                "matching", "items recommended to users", page: "guides/numbers", recommended: [], others: ["online-matching"],
+                note: "online-matching has beaten the most-clicked item, but lost to a click model that was fitted offline."),
         ])
 
     private static let simulator = Situation(
