@@ -24,7 +24,7 @@ struct StudyCommand: AsyncParsableCommand {
     @Flag(help: "Run all studies.") var all = false
 
     @Option(
-        help: "Seeds, from 1 up to this number. (default: the study's own, 3 or more; with --quick 2)",
+        help: "Seeds, from 1 up to this number. (default: the study's own number or stopping rule; with --quick 2)",
         transform: WholeNumber.reader(StudyScale.full.fewestSeeds...CountLimits.samples)) var seeds: Int?
 
     @Flag(help: "Run a smoke test of a few seconds; nothing is written unless --output names a folder.") var quick = false
@@ -164,7 +164,8 @@ struct StudyCommand: AsyncParsableCommand {
 
     private func list(_ console: Console, in folder: AtlasFolder) throws {
         let entries = try StudyCatalogue.known.map { study in
-            try StudyEntry(study, smallestEffect: study.smallestEffect(seeds: study.card.seeds, earlier: folder.earlier(study)))
+            let effect = study.smallestEffect(seeds: study.card.stoppingRule.maximumSeeds, earlier: folder.earlier(study))
+            return try StudyEntry(study, smallestEffect: effect)
         }
         let text = entries.map { entry in
             "\(entry.slug)  \(entry.title), arXiv:\(entry.arxiv)\n  claim: \(entry.claim)\n  criterion: \(entry.criterion)"

@@ -14,7 +14,7 @@ import Tensors
 public struct StudyRequest: Sendable, Hashable, Codable {
     /// The slugs of the studies, from `StudyCatalogue`.
     public var names: [String]
-    /// The number of seeds; nil for each study's own number.
+    /// The number of seeds; nil for each study's own number or stopping rule.
     public var seeds: Int?
     /// The full study, or a smoke test of a few seconds.
     public var scale: StudyScale
@@ -48,13 +48,15 @@ public struct StudyRequest: Sendable, Hashable, Codable {
             let name = model ?? study.baseModel ?? RunRequest.defaultModel
             let policy = if let known = policies[name] { known } else { try await open(name) }
             policies[name] = policy
-            let card = study.card, seeds = seeds ?? scale.pick(card.seeds, quick: StudyScale.quick.fewestSeeds)
+            let card = study.card
+            let ownRule = scale.pick(card.stoppingRule, quick: StoppingRule(seeds: scale.fewestSeeds))
+            let rule = seeds.map { StoppingRule(seeds: $0) } ?? ownRule
             let runner = StudyRunner(
                 policy: policy, versions: try Versions.ofStudies(), clock: environment.world.clock, cores: environment.cores.count
             ) { events(card, $0) }
-            if scale == .full { environment.notify(powerNote(on: study, seeds: seeds, earlier: atlas?.earlier(study))) }
+            if scale == .full { environment.notify(powerNote(on: study, seeds: rule.maximumSeeds, earlier: atlas?.earlier(study))) }
             let record = try await runner.run(
-                study, seeds: seeds, scale: scale, cells: atlas?.cells(of: study), command: command(for: study))
+                study, by: rule, scale: scale, cells: atlas?.cells(of: study), command: command(for: study))
             try atlas?.keep(record, of: study)
             records.append(record)
         }

@@ -132,7 +132,8 @@ public enum AtlasCard {
     private static func seeds(_ record: StudyRecord) -> String {
         let draws = ["", ", second draw", ", third draw"]
         let draw = record.draw ?? 0
-        return counted(record.seeds, "seed") + (draws.indices.contains(draw) ? draws[draw] : ", draw \(draw + 1)")
+        let limit = record.maximumSeeds.map { " of at most \($0)" } ?? ""
+        return counted(record.seeds, "seed") + limit + (draws.indices.contains(draw) ? draws[draw] : ", draw \(draw + 1)")
     }
 
     private static func model(_ record: StudyRecord) -> String {

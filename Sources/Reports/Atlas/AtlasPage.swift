@@ -79,6 +79,8 @@ public enum AtlasPage {
         - An arm *holds up* against another if the interval's lower end lies above the tolerated loss. "No gain" needs the upper end below
           the smallest effect.
         - A check that does not hold is *open* if its interval includes a value that would pass, and *fails* otherwise.
+        - A study with *at most* so many seeds doubles them in blocks. It stops early if 99 % intervals show that an ability is missing, or
+          decide all core checks and the verdict. Each early look adds at most 0.5 points to a check's one-sided error rate of 2.5 %.
         - A check that cannot fail has no vote. Intervals are not corrected for the number of checks.
         - A *plain baseline* is the base, or an arm without the system's main idea, an oracle or a larger budget. The one with the best
           mean counts, which is slightly against the system. Most studies named these arms after their run.

@@ -19,7 +19,7 @@ public struct StudyCard: Sendable, Hashable, Codable {
     /// The state of the baselines if they were not tuned.
     public private(set) var baselines = StudyBaselines.untuned
     /// How the baselines were tuned; nil if they were not.
-    public let baselineTuning: String?
+    public internal(set) var baselineTuning: String?
     /// The units of figures whose names do not give them.
     public private(set) var units: [String: StudyUnit] = [:]
     /// The figure by which the arms are shown.
@@ -28,8 +28,10 @@ public struct StudyCard: Sendable, Hashable, Codable {
     public let curves: [StudyQuantity]
     /// Notes on trials, findings and differences from the paper's experiment, a sentence each.
     public internal(set) var notes: [String]
-    /// The default number of seeds: about as many as fit into eight minutes on two fast, idle cores.
+    /// The default number of seeds; of a study that adds seeds in blocks, those of the first block.
     public let seeds: Int
+    /// The most seeds of a study that adds them in blocks; nil if their number is fixed.
+    var maximumSeeds: Int?
     /// Raised when a study is run again after its results were seen; this changes each seed's draws and the held-out and sealed problems.
     public let draw: Int
     /// The previous draw, if it gives an estimate of the smallest detectable effect.
@@ -130,6 +132,7 @@ extension StudyCard {
         (slug, title, arxiv, claim) = try (field(.slug), field(.title), field(.arxiv), field(.claim))
         (quantity, curves, notes, seeds, draw) = try (field(.quantity), field(.curves), field(.notes), field(.seeds), field(.draw))
         pilot = try container.decodeIfPresent(StudyPilot.self, forKey: .pilot)
+        maximumSeeds = try container.decodeIfPresent(Int.self, forKey: .maximumSeeds)
         comparison = try container.decodeIfPresent(BaselineComparison.self, forKey: .comparison)
         baselineTuning = try container.decodeIfPresent(String.self, forKey: .baselineTuning)
         (clauses, planned, departures) = try (field(.clauses, or: []), field(.planned, or: []), field(.departures, or: []))

@@ -90,12 +90,17 @@ public struct StudyCriterion: Sendable {
     /// A check that holds as 0 = 0 could not have failed, and is only reported.
     ///
     /// - Throws: `StudyError` if it reads a value that was not measured.
-    public func check(_ results: StudyResults) throws(StudyError) -> StudyCheck {
+    public func check(_ results: StudyResults) throws(StudyError) -> StudyCheck { try check(results, widening: 1) }
+
+    /// The same with an interval that is wider by a factor, for a stricter level.
+    func check(_ results: StudyResults, widening factor: Double) throws(StudyError) -> StudyCheck {
         switch test {
         case .interval(let reading, let bar):
             let (label, estimate, shown) = try reading.read(results)
             let effect = max(neededEffect, (reading.unit ?? results.unit(of: reading.measurement)).smallestEffect)
-            let (holds, leavesRoom) = bar.test(estimate, smallestEffect: effect)
+            let low = estimate.low - (factor - 1) * (estimate.value - estimate.low)
+            let high = estimate.high + (factor - 1) * (estimate.high - estimate.value)
+            let (holds, leavesRoom) = bar.test(Estimate(estimate.value, low: low, high: high), smallestEffect: effect)
             return outcome(
                 holds, [StudyFigure(label, estimate)] + shown, leavesRoom: leavesRoom,
                 couldFail: !holds || estimate.low != 0 || estimate.high != 0, effect: bar.isEffect || bar == .noEffect ? effect : nil)
@@ -154,6 +159,11 @@ extension StudyCriterion {
     /// An arm exceeds the arm `base`, which every study with such an arm requires.
     public static func learns(_ arm: String, on measurement: String) -> StudyCriterion {
         exceeds("learns", arm, over: "base", on: measurement, weight: .required)
+    }
+
+    /// The plain arm exceeds the untrained one; otherwise the study trains too little to tell methods apart.
+    static func baselineLearns(_ arm: String, from base: String = "base", on measurement: String) -> StudyCriterion {
+        exceeds("the baseline learns", arm, over: base, on: measurement, weight: .presupposed)
     }
 
     /// An arm is shown to lack less than `margin` of another's figure: the interval's lower end lies above −`margin`.

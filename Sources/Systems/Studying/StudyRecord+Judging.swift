@@ -27,6 +27,7 @@ extension StudyRecord {
             var record = try StudyRecord(
                 card, isThesis: study.isThesis, criteria: criteria, arms: recorded, results: StudyResults(arms.flatMap(\.cells)),
                 seeds: seeds, scale: scale, model: model, versions: versions, command: command)
+            record.maximumSeeds = maximumSeeds
             let isUnchanged = record.criterion == criterion && record.verdict == verdict
             record.firstVerdict = firstVerdict ?? (isUnchanged ? nil : verdict)
             return record

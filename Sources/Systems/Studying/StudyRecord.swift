@@ -27,6 +27,8 @@ public struct StudyRecord: Sendable, Hashable, Codable {
     public let curves: [StudyQuantity]
     /// How many seeds: 1, 2, … up to this.
     public let seeds: Int
+    /// The most seeds that its stopping rule allowed; nil if their number was fixed.
+    public internal(set) var maximumSeeds: Int?
     /// Which draw of problems and seeds: `StudyCard.draw`; nil for the first.
     public let draw: Int?
     /// Whether it is the form whose verdict counts.

@@ -37,23 +37,50 @@ public struct StudyRunner: Sendable {
     ///   - command: The command that repeats the study, for the record.
     /// - Throws: `StudyError` or `SettingsError` before any work; `DiskError`; `CancellationError`; or any error from an arm.
     public func run(_ study: any Study, seeds: Int, scale: StudyScale, cells: CellFolder?, command: String) async throws -> StudyRecord {
-        guard seeds >= scale.fewestSeeds else { throw StudyError.tooFewSeeds(seeds, fewest: scale.fewestSeeds) }
+        try await run(study, by: StoppingRule(seeds: seeds), scale: scale, cells: cells, command: command)
+    }
+
+    /// The same with as many blocks of seeds as a stopping rule asks for.
+    package func run(
+        _ study: any Study, by rule: StoppingRule, scale: StudyScale, cells: CellFolder?, command: String
+    ) async throws -> StudyRecord {
+        guard rule.seedCounts[0] >= scale.fewestSeeds else { throw StudyError.tooFewSeeds(rule.seedCounts[0], fewest: scale.fewestSeeds) }
         let arms = try study.arms(scale)
         let criteria = try study.allCriteria(arms)
         let base = try await policy.snapshot()
         let model =
             study.subject.map { StudyModel(name: $0, weightsHash: "") } ?? StudyModel(name: policy.name, weightsHash: base.weightsHash)
-        let total = arms.count * seeds
         let shared = SharedWork(versions: versions, clock: clock, folder: cells, evaluations: cache)
+        var done: [StudyCell] = []
+        for seeds in rule.seedCounts {
+            done = try await extend(done, toSeeds: seeds, of: study, arms: arms, scale: scale, base: base, shared: shared, cells: cells)
+            var results = StudyResults(done)
+            results.card = study.card
+            if seeds < rule.maximumSeeds, try StoppingRule.stops(criteria, on: results, seeds: seeds) { break }
+        }
+        var record = try StudyRecord(
+            study.card, isThesis: study.isThesis, criteria: criteria, arms: arms, results: StudyResults(done),
+            seeds: done.count / arms.count, scale: scale, model: model, versions: versions, command: command)
+        record.maximumSeeds = rule.seedCounts.count > 1 ? rule.maximumSeeds : nil
+        return record
+    }
+
+    /// The cells of the earlier blocks, and those of the next one.
+    private func extend(
+        _ earlier: [StudyCell], toSeeds seeds: Int, of study: any Study, arms: [StudyArm], scale: StudyScale, base: PolicySnapshot,
+        shared: SharedWork, cells: CellFolder?
+    ) async throws -> [StudyCell] {
+        let total = arms.count * seeds
         let start = study.subject == nil ? base : nil
         let work = LongWork("study \(study.card.slug)", of: total, "cells", isCountedBelow: false)
         defer { work.end() }
         // Seed by seed, so that a study that is stopped has whole comparisons.
         let order = (1...UInt64(seeds)).flatMap { seed in arms.map { (arm: $0, seed: seed) } }
-        let width = study.subject == nil ? 1 : min(cores, total)
-        let done = try await withThrowingTaskGroup(of: StudyCell.self) { group in
-            var (done, running) = ([StudyCell](), 0)
-            for (place, (arm, seed)) in order.enumerated() {
+        let width = study.subject == nil ? 1 : min(cores, total - earlier.count)
+        return try await withThrowingTaskGroup(of: StudyCell.self) { group in
+            var done = earlier
+            var running = 0
+            for (place, (arm, seed)) in order.enumerated().dropFirst(earlier.count) {
                 if running == width, let cell = try await group.next() {
                     done.append(cell)
                     running -= 1
@@ -61,7 +88,7 @@ public struct StudyRunner: Sendable {
                 work.reach(done.count)
                 let identity = CellIdentity(
                     study: arm.isShared ? "" : study.card.slug, arm: arm.isShared ? "" : arm.name, settings: arm.settings, scale: scale,
-                    seed: seed, draw: study.card.draw, weightsHash: model.weightsHash)
+                    seed: seed, draw: study.card.draw, weightsHash: start?.weightsHash ?? "")
                 let fingerprint = try await shared.fingerprint(
                     identity, of: { try study.arms($0).first { $0.name == arm.name } }, on: policy, from: start, idle: base)
                 if var kept = try cells?.cell(fingerprint, isShared: arm.isShared) {
@@ -86,9 +113,6 @@ public struct StudyRunner: Sendable {
             }
             return done
         }
-        return try StudyRecord(
-            study.card, isThesis: study.isThesis, criteria: criteria, arms: arms, results: StudyResults(done), seeds: seeds, scale: scale,
-            model: model, versions: versions, command: command)
     }
 
     /// - Parameter width: How many cells run at once.

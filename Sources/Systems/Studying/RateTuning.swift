@@ -1,0 +1,53 @@
+/// The choice of a study's learning rate by trials of its plain baseline.
+///
+/// Other arms may adopt that rate, but have no trials. A trial has one seed, so separate choices would differ by chance, and many seeds
+/// would then mistake the difference between two rates for one between two methods.
+struct RateTuning: Sendable {
+    private let baseline: String
+    private let rates: [Float]
+    private let measurement: String?
+
+    /// - Parameter measurement: The figure of which the best rate gives most; nil for the study's quantity.
+    init(_ baseline: String, among rates: [Float] = [3e-5, 1e-4, 3e-4, 1e-3], by measurement: String? = nil) {
+        self.baseline = baseline
+        self.rates = rates
+        self.measurement = measurement
+    }
+
+    /// The sentence for the card.
+    fileprivate var text: String {
+        "'\(baseline)' takes the best of the learning rates \(rates.map { "\($0)" }.joined(separator: ", ")) on other problems. The "
+            + "other arms are not tuned for themselves: they take the same rate, or keep one that was fixed beforehand."
+    }
+
+    /// The arms at the best rate; one whose settings do not depend on the rate stays as it is.
+    fileprivate func arms(
+        of card: StudyCard, _ scale: StudyScale, from makeArms: @escaping @Sendable (StudyScale, Float) throws -> [StudyArm]
+    ) throws -> [StudyArm] {
+        @Sendable func candidates(_ name: String, _ scale: StudyScale) throws -> [StudyArm] {
+            try rates.flatMap { try makeArms(scale, $0) }.filter { $0.name == name }
+        }
+        func dependsOnRate(_ name: String) throws -> Bool { Set(try candidates(name, scale).map(\.settings)).count > 1 }
+        guard try dependsOnRate(baseline) else {
+            throw StudyError.badArms(study: card.slug, reason: "it tunes '\(baseline)', which is no arm with that rate among its settings")
+        }
+        return try makeArms(scale, rates[0]).map { arm in
+            guard try dependsOnRate(arm.name) else { return arm }
+            return try .tuned(
+                scale, by: measurement ?? card.quantity.measurement, like: { try candidates(baseline, $0) },
+                among: { try candidates(arm.name, $0) })
+        }
+    }
+}
+
+extension ComparisonStudy {
+    /// A study whose arms are made for a scale and a learning rate.
+    init(
+        _ card: StudyCard, tuning: RateTuning, criteria: [StudyCriterion],
+        arms: @escaping @Sendable (StudyScale, _ learningRate: Float) throws -> [StudyArm]
+    ) {
+        var described = card
+        described.baselineTuning = tuning.text
+        self.init(described, criteria: criteria) { try tuning.arms(of: card, $0, from: arms) }
+    }
+}
