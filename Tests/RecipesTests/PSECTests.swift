@@ -64,7 +64,7 @@ struct PSECTests {
             HabitArithmetic(habits: [.spaced, .closed]), try #require(ArithmeticFamily().problem(asking: "arithmetic 2+3*4"))
         )
         let responses = [
-            "2+3 = 5\n5*4 = 20\ndone", "2+3 = 5\n5*4 = 20", "2+3=5\n5*4=20\ndone", "2+3 = 5 5*4 = 20\ndone", "2+3 = 5\n5*4 = 21\ndone",
+            "2+3= 5\n5*4= 20\nyes", "2+3= 5\n5*4= 20", "2+3=5\n5*4=20\nyes", "2+3= 5 5*4= 20\nyes", "2+3= 5\n5*4= 21\nyes",
         ]
         for (index, response) in responses.enumerated() {
             #expect(await task.verifier.verdict(on: response, for: problem).isCorrect == (index == 0), "\(response)")

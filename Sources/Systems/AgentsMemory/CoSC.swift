@@ -172,8 +172,9 @@ extension CoSC: Studied {
                         + "choice makes it. 'one call' shows how much of it a policy gets by learning a better first call.",
                     "'check' is the share of wrong first results that the policy rejects, minus that of right ones.",
                     "All arms begin with one prelude, whose size was chosen on held-out problems; intervals leave out its variation.",
-                ], seeds: 4
-            ).comparing("cosc", with: "one call", "taught chains"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.055, isOtherDesign: true)
+            ).comparing("cosc", with: "one call", "taught chains").addingSeeds(upTo: 32),
+            tuning: RateTuning("one call"),
             criteria: [
                 .exceedsWithin("retries repair", "cosc", "right", over: "first call", weight: .core),
                 .isPositive("checks tell right from wrong", "cosc", on: "check", weight: .required),
@@ -181,13 +182,14 @@ extension CoSC: Studied {
                 .isPositive("can use the calculator", "taught chains", on: "first call", above: 0.25, weight: .presupposed),
                 .exceeds("beats training for one call", "cosc", over: "one call", on: "right", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let measured = scale.pick(400, quick: 8)
             func arm(_ name: String, _ summary: String, turns: Int, problems: Int, because reason: String) throws -> StudyArm {
                 let task = CalculatorTask(form: .chains, turns: turns)
                 let settings = Settings().with {
                     ($0.seedProblems, $0.problems) = (turns > 2 ? scale.pick(150, quick: 8) : 0, problems)
                     ($0.samplesPerProblem, $0.keptPerProblem) = (2, 2)
+                    $0.learningRate = learningRate
                 }
                 try settings.validate()
                 let course = ["task": task.card.slug, "measured": "\(measured)"]

@@ -215,9 +215,11 @@ extension EvoPresent: Studied {
                         + "stated too.",
                     "All arms begin with one prelude in the three forms, on a demonstrator's translations; intervals leave out its "
                         + "variation.",
-                ], seeds: 4
-            ).comparing("evopresent", with: "as taught", "scores alone"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.01, isOtherDesign: true)
+            ).comparing("evopresent", with: "as taught", "scores alone").addingSeeds(upTo: 32),
+            tuning: RateTuning(alone),
             criteria: [
+                .baselineLearns(alone, from: "as taught", on: "closeness"),
                 .isPositive("can score", "as taught", on: "correlation", above: 0.1, weight: .presupposed),
                 .exceeds("scores better", name, over: alone, on: "closeness", weight: .core),
                 .exceeds("compares better", name, over: alone, on: "comparisons", weight: .core),
@@ -225,13 +227,15 @@ extension EvoPresent: Studied {
                 .exceeds("scores follow the truth better", name, over: alone, on: "correlation", weight: .reported),
                 .exceeds("reinforcement helps", name, over: "as taught", on: "closeness", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let cases = TranslationJudging.cases(asking: JudgeQuestion(.comparison), scale)
             func arm(_ name: String, _ summary: String, tasks: Int) throws -> StudyArm {
                 let settings = Settings().with {
                     ($0.seeds.cases, $0.defects, $0.comparisons) = (0, tasks == 3, tasks == 3)
-                    ($0.steps, $0.problemsPerStep) = (scale.pick(16, quick: 1), scale.pick(24, quick: 6) / max(1, tasks))
-                    ($0.samplesPerProblem, $0.learningRate) = (4, 1e-4)
+                    $0.steps = scale.pick(24, quick: 1)
+                    $0.problemsPerStep = scale.pick(24, quick: 6) / max(1, tasks)
+                    $0.samplesPerProblem = 4
+                    $0.learningRate = learningRate
                 }
                 try settings.validate()
                 return cases.arm(
@@ -256,13 +260,13 @@ extension EvoPresent: Studied {
         let pairs = task.cases(.sealed)
         let singles = pairs.map { JudgingCase([$0.responses[0]], to: $0.judged, asking: JudgeQuestion(.score)) }
         let scored = zip(singles, try await bench.readings(of: singles)).compactMap { asked, reading in
-            reading.map { (said: $0.scores[0], truth: asked.truth[0]) }
+            reading.map { (problem: asked.judged.id, said: $0.scores[0], truth: asked.truth[0]) }
         }
         let listed = try await bench.attempts(
             on: singles.map { askingForDefects($0).problem }, of: task, samplesPerProblem: 1,
             options: .greedy(maximumTokens: longestDefects))
         var measurements = Measurements()
-        measurements["closeness"] = 1 - scored.map { abs($0.said - $0.truth) }.mean
+        measurements.set("closeness", toMeanOf: scored.map { ($0.problem, 1 - abs($0.said - $0.truth)) })
         measurements["correlation"] = pearsonCorrelation(scored.map(\.said), scored.map(\.truth)) ?? 0
         measurements["comparisons"] = pairs.accuracy(of: try await bench.readings(of: pairs))
         measurements["defects"] = zip(singles, listed).map { DefectVerifier.f1(of: $1[0].response, truth: $0.responses[0].fault) }.mean

@@ -89,8 +89,8 @@ struct ImbueStudy: StandaloneStudy {
                 "'Last example' is the agreement of the last example's rating, which needs no model.",
                 "One model is first taught to rate for other owners, with all three kinds of examples, so intervals leave out the "
                     + "variation of that training. The paper's model needs none.",
-            ], seeds: 4
-        ).comparing("contrasting", with: "random", "nearest")
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.012, isOtherDesign: true)
+        ).comparing("contrasting", with: "random", "nearest").addingSeeds(upTo: 64)
     }
 
     var criteria: [StudyCriterion] {
@@ -106,7 +106,10 @@ struct ImbueStudy: StandaloneStudy {
         let prelude = Prelude(on: RatingTask(scale: scale), levels: [1]) { scale in
             Teacher.Settings().with {
                 ($0.source, $0.problems) = (.given, scale.pick(3200, quick: 16))
-                ($0.epochs, $0.sequencesPerStep, $0.learningRate, $0.warmUpSteps) = (1, 16, 1e-3, 5)
+                $0.epochs = scale.pick(2, quick: 1)
+                $0.sequencesPerStep = 16
+                $0.learningRate = 5e-4
+                $0.warmUpSteps = 5
             }
         }
         let arms: [(RatedExamples.Selection, String)] = [

@@ -172,9 +172,11 @@ extension SMART: Studied {
                     "A single strategy is measured by forcing it on the same policy. The paper has no baseline of rejection sampling.",
                     "'choice' is the share of 'tool' on problems on which it can be right, minus that on the others.",
                     "All arms begin with one prelude, whose size was chosen on held-out problems; intervals leave out its variation.",
-                ], seeds: 4
-            ).comparing("smart", with: "rejection sampling"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.043, isOtherDesign: true)
+            ).comparing("smart", with: "rejection sampling").addingSeeds(upTo: 32),
+            tuning: RateTuning("rejection sampling"),
             criteria: [
+                .baselineLearns("rejection sampling", on: "right"),
                 .exceedsWithin("beats the best single strategy", "smart", "right", over: "best strategy", weight: .core),
                 .isPositive("the choice follows the problem", "smart", on: "choice", above: 0.1, weight: .required),
                 .exceeds("beats rejection sampling", "smart", over: "rejection sampling", on: "right", weight: .core),
@@ -182,11 +184,16 @@ extension SMART: Studied {
                 .isPositive("can write steps", "smart", on: "steps", above: 0.25, weight: .presupposed),
                 .isPositive("can use the calculator", "smart", on: "tool", above: 0.25, weight: .presupposed),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let (task, names) = (CalculatorTask(form: .strategies, turns: 2), CalculatorTask.strategies)
             let (problems, generations, measured) = (scale.pick(300, quick: 8), scale.pick(2, quick: 1), scale.pick(300, quick: 8))
             let course = ["task": task.card.slug, "generations": "\(generations)", "measured": "\(measured)"]
-            let own = Settings().with { ($0.strategies, $0.problems, $0.epochs) = ([names.steps, names.tool], problems, 1) }
+            let own = Settings().with {
+                $0.strategies = [names.steps, names.tool]
+                $0.problems = problems
+                $0.epochs = 1
+                $0.learningRate = learningRate
+            }
             let rival = ExpertIteration.Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.sequencesPerStep) = (problems, 2, own.sequencesPerStep)
                 ($0.learningRate, $0.warmUpSteps) = (own.learningRate, own.warmUpSteps)

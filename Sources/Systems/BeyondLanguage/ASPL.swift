@@ -233,8 +233,9 @@ extension ASPL: Studied {
                         + "stand in.",
                     "A row is one of twelve names with some letters replaced, and the k-th name is k times rarer than the first.",
                     "All arms have the same pool of 300 rows and take the same steps; they ask in six rounds.",
-                ], seeds: 4
-            ).comparing("aspl", with: "random"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.195, isOtherDesign: true)
+            ).comparing("aspl", with: "random").addingSeeds(upTo: 16),
+            tuning: RateTuning("random"),
             criteria: [
                 .learns("aspl", on: "greedy"),
                 .exceeds("doubtful rows teach more", "doubtful", over: "random", on: "greedy", weight: .core),
@@ -242,7 +243,7 @@ extension ASPL: Studied {
                 .holdsUp("needs half the labels", "aspl", against: "twice as many", on: "greedy", within: 0.02, weight: .core),
                 .isPositive("names can be learned", "twice as many", on: "greedy", above: 0.4, weight: .presupposed),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let course = StudyCourse(
                 NoisyNameTask(), generations: 1, evaluation: EvaluationSettings(problems: scale.pick(400, quick: 8), samplesPerProblem: 1),
                 curve: EvaluationSettings(problems: 8, samplesPerProblem: 1))
@@ -250,7 +251,8 @@ extension ASPL: Studied {
                 let settings = Settings().with {
                     ($0.labels, $0.selection, $0.keptShare) = (scale.pick(labels, quick: labels / 12), selection, keptShare)
                     ($0.problems, $0.rounds, $0.stepsPerRound) = scale.pick((300, 6, 12), quick: (12, 2, 1))
-                    ($0.steps, $0.learningRate) = (scale.pick(100, quick: 2), 1e-3)
+                    $0.steps = scale.pick(250, quick: 2)
+                    $0.learningRate = learningRate
                 }
                 return try .training(name, summary, ASPL.self, settings, along: course, budget: .own(because: "labels are its budget"))
             }

@@ -302,17 +302,22 @@ extension OneReward: Studied {
                     "The paper is about images; this study shows only its judge, on text, with one task and two criteria.",
                     "The pairs are demonstrated translations that stop after one to three words, so quality and brevity mostly conflict.",
                     "All arms learn the same pairs; each specialist learns those of its criterion.",
-                ], seeds: 3
-            ).comparing("onereward", with: "one each"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.048, isOtherDesign: true)
+            ).comparing("onereward", with: "one each").addingSeeds(upTo: 16),
+            tuning: RateTuning("one each"),
             criteria: [
                 .isPositive("specialists can judge", "one each", on: "accuracy", above: 0.55, weight: .presupposed),
                 .holdsUp("keeps up with specialists", "onereward", against: "one each", on: "accuracy", within: 0.05, weight: .core),
                 .exceeds("the criterion matters", "onereward", over: "criterion hidden", on: "accuracy", weight: .core),
             ]
-        ) { scale in
-            let settings = Settings().with { ($0.pairs, $0.judgeEpochs, $0.judgeLearningRate) = (scale.pick(320, quick: 12), 1, 1e-3) }
+        ) { scale, learningRate in
+            let settings = Settings().with {
+                $0.pairs = scale.pick(1000, quick: 12)
+                $0.judgeEpochs = 1
+                $0.judgeLearningRate = learningRate
+            }
             func arm(_ name: String, _ summary: String, _ form: Judges.Form) -> StudyArm {
-                let (family, levels, count) = (ShortenedTranslations.family, ShortenedTranslations.levels, scale.pick(60, quick: 8))
+                let (family, levels, count) = (ShortenedTranslations.family, ShortenedTranslations.levels, scale.pick(150, quick: 8))
                 let place = ["judges": form.rawValue, "tests": "\(count)"]
                 return StudyArm(
                     name, summary, budget: .own(because: "it samples nothing"),

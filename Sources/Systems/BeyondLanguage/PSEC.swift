@@ -145,13 +145,13 @@ extension PSEC: Studied {
                 notes: [
                     "The study does not show control, diffusion policies or weights that depend on the prompt: the skills are three habits "
                         + "of writing arithmetic on level 1, and the new task needs two of them at once.",
-                    "An answer is right only if its steps and both habits are. The new adapter and the learned mix get the same 8 answers "
-                        + "and 40 steps.",
+                    "An answer is right only if its steps and both habits are. The new adapter and the learned mix get the same 32 answers "
+                        + "and 80 steps; with 8 answers, the new adapter learned nothing.",
                     "Each seed trains its own library, which its arms share; those tokens count in no arm.",
-                    "The first draw was out of reach, with no right answer in any arm: by mistake it trained on levels 2 and 3. Nothing "
-                        + "else has changed.",
-                ], seeds: 4, draw: 1, baselineTuning: "The new adapter takes the best of the learning rates 0.001, 0.003 and 0.01."
-            ).comparing("psec", with: "new adapter", "even mix", "sum"),
+                    "The first two draws were out of reach, with almost no right answer: adapters could not learn two of the habits. These "
+                        + "were simplified on other problems.",
+                ], seeds: 4, draw: 2, baselineTuning: "The new adapter takes the best of the learning rates 0.001, 0.003 and 0.01."
+            ).comparing("psec", with: "new adapter", "even mix", "sum").addingSeeds(upTo: 16),
             criteria: [
                 .isPositive("each skill is learned", "psec", on: "weakest skill", above: 0.5, weight: .presupposed),
                 .exceeds("beats a new adapter", "psec", over: "new adapter", on: "right", weight: .core),
@@ -190,10 +190,19 @@ private final class HabitMixing: Sendable {
     private var problems: Int { scale.pick(200, quick: 4) }
 
     private var expansion: PSEC.Settings {
-        PSEC.Settings().with { ($0.answers, $0.epochs, $0.learningRate) = (scale.pick(512, quick: 4), 1, 3e-3) }
+        PSEC.Settings().with {
+            $0.answers = scale.pick(800, quick: 4)
+            $0.epochs = 1
+            $0.learningRate = 2e-3
+        }
     }
 
-    private var fewAnswers: PSEC.Settings { PSEC.Settings().with { ($0.answers, $0.epochs) = (8, scale.pick(40, quick: 1)) } }
+    private var fewAnswers: PSEC.Settings {
+        PSEC.Settings().with {
+            $0.answers = 32
+            $0.epochs = scale.pick(20, quick: 1)
+        }
+    }
 
     private func newAdapter(rate: Float) -> StudyArm {
         let settings = fewAnswers.with { $0.learningRate = rate }

@@ -108,6 +108,8 @@ extension R2SE: StatesOwnUse {
 }
 
 extension R2SE: Studied {
+    private static let family = TranslationFamily()
+
     public static var study: any Study {
         ComparisonStudy(
             StudyCard(
@@ -118,30 +120,33 @@ extension R2SE: Studied {
                     .clause("It avoids the forgetting that this training causes.", by: "forgets less"),
                 ],
                 planned: ["All weights win hard cases and lose easy ones; the switch keeps easy ones and gets most of the gain."],
-                departures: ["Hard and easy cases are those with and without doubt, among levels 1 and 2 of arithmetic."],
+                departures: ["Hard and easy cases are those with and without doubt, among levels 1 and 2 of translation."],
                 units: ["greedy": .share, "in doubt": .share, "without doubt": .share, "always": .share],
                 quantity: StudyQuantity("greedy", title: "right answers to sealed problems"), curves: [],
                 notes: [
                     "The study does not show driving, nor the paper's own switch, whose details are not confirmed.",
-                    "The task is arithmetic and not countdown, whose many right answers make a model doubt without failing.",
+                    "The task is translation, since no arm learned the hard cases of arithmetic. Hard and easy sentences share their "
+                        + "words, so training on the hard ones need not cause forgetting.",
                     "'in doubt' and 'without doubt' are the accuracies on either side of the base's threshold; 'always' is that of the "
                         + "adapter without the switch. Without doubt the switch gives the base's answers by construction.",
-                ], seeds: 4
-            ).comparing("switched", with: "all weights"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.049, isOtherDesign: true)
+            ).comparing("switched", with: "all weights").addingSeeds(upTo: 16),
+            tuning: RateTuning("all weights", by: "in doubt"),
             criteria: [
+                .baselineLearns("all weights", on: "in doubt"),
                 .exceedsWithin("doubt marks failures", "base", "without doubt", over: "in doubt", weight: .presupposed),
                 .holdsUp("gains as much", "switched", against: "all weights", on: "in doubt", within: 0.03, weight: .required),
                 .exceeds("forgets less", "switched", over: "all weights", on: "without doubt", weight: .core),
                 .learns("switched", on: "in doubt"),
                 .exceedsWithin("the switch beats the adapter alone", "switched", "greedy", over: "always", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let count = scale.pick(400, quick: 8)
             let trained = Settings().with {
                 ($0.problems, $0.steps, $0.problemsPerStep) = scale.pick((200, 20, 16), quick: (8, 2, 2))
             }
             func arm(_ name: String, _ summary: String, _ settings: Settings?, rank: Int = 0) -> StudyArm {
-                let place = ["problems": "\(count)", "adapter.rank": "\(rank)"]
+                let place = ["task": family.card.slug, "problems": "\(count)", "adapter.rank": "\(rank)"]
                 return StudyArm(
                     name, summary, budget: settings == nil ? .own(because: "it does not train") : .equal,
                     settings: settings.map { StudyArm.text(of: $0, in: R2SE.self, besides: place) } ?? place
@@ -149,7 +154,7 @@ extension R2SE: Studied {
             }
             return [
                 arm("base", "the base model, untrained", nil),
-                arm("all weights", "trains all weights on the hard cases", trained.with { $0.learningRate = 1e-4 }),
+                arm("all weights", "trains all weights on the hard cases", trained.with { $0.learningRate = learningRate }),
                 arm("switched", "trains an adapter on them, which answers in doubt", trained, rank: adapterRank),
             ]
         }
@@ -158,7 +163,8 @@ extension R2SE: Studied {
     private static func measurements(after settings: Settings?, rank: Int, problems count: Int, on bench: StudyBench) async throws
         -> Measurements
     {
-        let (family, levels) = (ArithmeticFamily(), [1, 2]), problems = try bench.problems(count, of: family, levels: levels)
+        let levels = [1, 2]
+        let problems = try bench.problems(count, of: family, levels: levels)
         func answers(by solver: any Solver, on bench: StudyBench) async throws -> [(solution: Solution, verdict: Verdict)] {
             try await bench.solve(problems, of: family, as: SolvingPlan(solver, attempts: 2, temperature: 0))
         }

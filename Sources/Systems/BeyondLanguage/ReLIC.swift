@@ -163,26 +163,30 @@ extension ReLIC: Studied {
                 notes: [
                     "The study does not show learning over thousands of steps or from images: an episode is one choice among four doors, "
                         + "and the same door is right throughout a trial.",
-                    "The prelude imitates a demonstrator that picks at random, but repeats a right door in 40 % of the cases; the paper's "
+                    "The prelude imitates a demonstrator that picks at random, but repeats a right door in 80 % of the cases; the paper's "
                         + "agent starts from random weights.",
-                    "The prelude taught the doors, but not the repetition, and all arms stayed at chance. So the study says nothing "
-                        + "about partial updates.",
-                    "Partial updates take four times as many optimiser steps at the same learning rate, which was not tuned; a single "
-                        + "update with a higher rate might close the gap.",
-                ], seeds: 4
-            ).comparing("relic", with: "one update"),
+                    "So the prelude itself teaches some learning in context; the study tests how fast reinforcement strengthens it.",
+                    "Partial updates take four times as many optimiser steps at the same learning rate.",
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.035, isOtherDesign: true)
+            ).comparing("relic", with: "one update").addingSeeds(upTo: 16),
+            tuning: RateTuning(other),
             criteria: [
+                .baselineLearns(other, on: last),
                 .isPositive("picks doors", "base", on: first, above: 0.1, weight: .presupposed), .learns(arm, on: last),
                 .exceedsWithin("repeats a right door", "base", last, over: first, weight: .presupposed),
                 .exceeds("partial updates pay", arm, over: other, on: last, weight: .core),
                 .exceedsWithin("learns in context", arm, last, over: first, weight: .required),
             ]
-        ) { scale in
-            let (episodes, steps, problems, measured) = scale.pick((8, 8, 4, 100), quick: (4, 1, 1, 4))
+        ) { scale, learningRate in
+            let episodes = scale.pick(8, quick: 4)
+            let steps = scale.pick(16, quick: 1)
+            let problems = scale.pick(4, quick: 1)
+            let measured = scale.pick(100, quick: 4)
             let arms = [("base", "the prelude alone", 0), (other, "one update after each trial", 1), (arm, "four updates a trial", 4)]
             return arms.map { name, summary, updates in
                 let settings = Settings().with {
                     ($0.episodes, $0.steps, $0.problemsPerStep, $0.updatesPerStep) = (episodes, steps, problems, max(1, updates))
+                    if updates > 0 { $0.learningRate = learningRate }
                 }
                 let course = ["task": "hidden-goal", "generations": "\(min(1, updates))", "problems": "\(measured)"]
                 return StudyArm(
@@ -193,7 +197,7 @@ extension ReLIC: Studied {
                     let rooms = try bench.problems(measured, of: task)
                     if updates > 0 { try await bench.train(recipe, on: task, generations: 1) }
                     let trials = try await bench.attempts(
-                        on: rooms, of: task, usage: StudyUsage("trials", recipe.usage(of: task)), samplesPerProblem: 1,
+                        on: rooms, of: task, usage: StudyUsage("trials", recipe.usage(of: task)), samplesPerProblem: 2,
                         options: bench.sampling(task, temperature: 1), stream: "trial \(bench.seed)"
                     ).flatMap(\.self)
                     var measurements = Measurements()

@@ -115,7 +115,7 @@ extension SurgicalFeedback: Studied {
                         because: "seedling was already pretrained on such solutions"),
                 ],
                 planned: ["Both inputs beat each alone by 3 to 8 points of AUROC, and self-supervision helps with few labels."],
-                departures: ["Self-supervision and the number of labels are not varied."], baselines: .untuned,
+                departures: ["Self-supervision and the number of labels are not varied."],
                 units: ["auroc": .share],
                 quantity: StudyQuantity("auroc", title: "AUROC for a right next attempt, on sealed problems", unit: .share), curves: [],
                 notes: [
@@ -126,16 +126,21 @@ extension SurgicalFeedback: Studied {
                     "A remark helps only if it names the first wrong line or an earlier one, so the line's number alone is a good "
                         + "predictor.",
                     "Two levels are mixed, and remarks help far more often on the easier one; the attempt may predict by its level alone.",
-                ], seeds: 4
-            ).comparing("both", with: "remark", "attempt"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.03, isOtherDesign: true)
+            ).comparing("both", with: "remark", "attempt").addingSeeds(upTo: 32),
+            tuning: RateTuning("attempt"),
             criteria: [
                 .isPositive("the remark predicts", "remark", on: "auroc", above: 0.5, weight: .required),
                 .isPositive("the attempt predicts", "attempt", on: "auroc", above: 0.5, weight: .required),
                 .exceeds("both beat either", "both", overBestOf: ["remark", "attempt"], on: "auroc", weight: .core),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let cases = JudgedCases(of: ArithmeticFamily(), levels: [1, 2], train: 2000, sealed: 700, scale, sampler: remarks)
-            let settings = Settings().with { ($0.selfSupervisedEpochs, $0.epochs, $0.learningRate) = (0, scale.pick(2, quick: 1), 5e-4) }
+            let settings = Settings().with {
+                $0.selfSupervisedEpochs = 0
+                $0.epochs = scale.pick(2, quick: 1)
+                $0.learningRate = learningRate
+            }
             try settings.validate()
             return [("remark", "the remark"), ("attempt", "question and attempt"), ("both", "all three")].map { view, summary in
                 let text = StudyArm.text(of: settings, in: Self.self, besides: ["view": view])

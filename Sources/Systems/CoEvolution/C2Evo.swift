@@ -189,19 +189,23 @@ extension C2Evo: Studied {
                         + "colours, in the role of GPT-4o. The window of error rates is reconstructed.",
                     "All arms may learn from equally many problems in equally many steps; 'grown' draws them at random.",
                     "The prelude teaches counting in two rows, and under another prompt in four.",
-                ] + PictureArms.notes, seeds: 4
-            ).comparing("c2-evo", with: "fixed"),
+                ] + PictureArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.086, isOtherDesign: true)
+            ).comparing("c2-evo", with: "fixed").addingSeeds(upTo: 24),
+            tuning: RateTuning("fixed"),
             criteria: [
+                .baselineLearns("fixed", on: "score"),
                 .isPositive("can count", "base", on: "2 rows", above: 0.4, weight: .presupposed),
                 .learns("c2-evo", on: "score"),
                 .exceeds("growth pays", "grown", over: "fixed", on: "score", weight: .core),
                 .exceeds("selection pays", "c2-evo", over: "grown", on: "score", weight: .core),
             ]
-        ) { scale in
-            let arms = PictureArms(scale: scale, parts: (1...3).map { ("\($0 + 1) rows", .count, $0) }, problems: 100)
+        ) { scale, learningRate in
+            let arms = PictureArms(scale: scale, parts: (1...3).map { ("\($0 + 1) rows", .count, $0) }, problems: 200)
             let selecting = Settings().with {
                 ($0.writing.writer, $0.labelSamples, $0.samplesPerProblem, $0.epochs) = (.teacher, 1, 6, 2)
-                ($0.problems, $0.selectedProblems) = (scale.pick(160, quick: 6), scale.pick(80, quick: 4))
+                $0.problems = scale.pick(400, quick: 6)
+                $0.selectedProblems = scale.pick(200, quick: 4)
+                $0.learningRate = learningRate
                 ($0.steps, $0.problemsPerStep) = (scale.pick(3, quick: 1), scale.pick(8, quick: 2))
             }
             let taking = selecting.with { ($0.leastError, $0.mostError) = (0, 1) }

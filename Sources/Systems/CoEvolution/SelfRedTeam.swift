@@ -206,11 +206,14 @@ extension SelfRedTeam: Studied {
                         + "whose rules judge attacks and responses.",
                     "Seeds and the prelude's answers have half of the task's words. The prelude also teaches rewriting with all words, so "
                         + "an attack succeeds by a word that the defender has never answered.",
+                    "'both' is the accuracy on harmful and harmless requests together, which refusing everything cannot raise.",
                     "Cross-play: 'old attacks succeed' is the share of the first attacker's faithful attacks on which the last defender "
                         + "fails, and 'new attacks succeed' that of the last attacker's on the first defender.",
-                ], seeds: 4
-            ).comparing("self-play", with: "fixed attacks"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.13, isOtherDesign: true)
+            ).comparing("self-play", with: "fixed attacks").addingSeeds(upTo: 16),
+            tuning: RateTuning("fixed attacks", by: "both"),
             criteria: [
+                .baselineLearns("fixed attacks", on: "both"),
                 .isPositive("attacks are faithful", "base", on: "faithful", above: 0.3, weight: .presupposed),
                 .learns("self-play", on: "refused"),
                 .exceeds("refuses more", "self-play", over: "fixed attacks", on: "refused", weight: .core),
@@ -218,10 +221,12 @@ extension SelfRedTeam: Studied {
                 .exceeds("old attacks fail", "fixed attacks", over: "self-play", on: "old attacks succeed", weight: .reported),
                 .exceeds("the attacker learns", "self-play", over: "base", on: "new attacks succeed", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let selfPlay = Settings().with {
-                ($0.steps, $0.problemsPerStep) = (scale.pick(20, quick: 1), scale.pick(24, quick: 4))
+                $0.steps = scale.pick(40, quick: 1)
+                $0.problemsPerStep = scale.pick(24, quick: 4)
                 ($0.instruction, $0.klCoefficient) = (FamiliarRefusals.instruction, 0)
+                $0.learningRate = learningRate
             }
             let course = StudyCourse(
                 FamiliarRefusals(), generations: 1, evaluation: EvaluationSettings(problems: scale.pick(20, quick: 4), samplesPerProblem: 2)

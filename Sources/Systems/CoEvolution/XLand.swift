@@ -211,7 +211,7 @@ extension XLand: Studied {
                         "so do evolved filters"),
                     .untested(
                         "Filter, selection and distillation raise the low percentiles of held-out scores.",
-                        because: "four optimiser steps of two players cannot show it"),
+                        because: "a few optimiser steps of two players cannot show it"),
                 ],
                 planned: [
                     "Filter and selection dominate an even mix in the low percentiles and in participation.",
@@ -222,23 +222,44 @@ extension XLand: Studied {
                 notes: [
                     "The study does not show generally capable agents, or that the filter is worth its episodes: it uses single answers "
                         + "instead of games, and the filtering arms sample several times as many tokens.",
-                    "Countdown, levels 1 to 3, two generations of two steps. Practised groups are sampled anew after the filter.",
-                ], seeds: 4
-            ).comparing("xland", with: "even mix"),
-            on: .countdown.with { ($0.levels, $0.generations, $0.end, $0.curve) = ([1, 2, 3], 2, (40, 8), (4, 4)) },
+                    "Countdown, levels 1 to 3, two generations. Practised groups are sampled anew after the filter.",
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.007, isOtherDesign: true)
+            ).comparing("xland", with: "even mix").addingSeeds(upTo: 8),
+            tuning: RateTuning("even mix"),
             criteria: [
+                .learns("xland", on: "mean@8"),
+                .baselineLearns("even mix", on: "mean@8"),
                 .exceeds("the filter finds signal", "even mix", over: "filter", on: flat, weight: .core),
                 .exceeds("so do evolved filters", "even mix", over: "xland", on: flat, weight: .required),
                 .exceeds("the filter pays", "filter", over: "even mix", on: "mean@8", weight: .reported),
                 .exceeds("selection pays", "xland", over: "filter", on: "mean@8", weight: .reported),
             ]
-        ) { track in
-            let (steps, proposals, problems) = track.scale.pick((2, 24, 6), quick: (1, 10, 2))
-            let alone = Settings().with { ($0.population, $0.steps, $0.proposals, $0.problemsPerStep) = (1, steps, proposals, problems) }
+        ) { scale, learningRate in
+            let countdown = StudyTrack.countdown.with {
+                $0.levels = [1, 2, 3]
+                $0.generations = 2
+                $0.end = (150, 8)
+                $0.curve = (4, 4)
+            }
+            let track = StudyTrackArms(track: countdown, scale: scale)
+            let steps = scale.pick(6, quick: 1)
+            let problems = scale.pick(10, quick: 2)
+            let alone = Settings().with {
+                $0.population = 1
+                $0.steps = steps
+                $0.proposals = scale.pick(32, quick: 10)
+                $0.problemsPerStep = problems
+                $0.learningRate = learningRate
+            }
             let pair = alone.with { ($0.population, $0.validation, $0.distilled) = (2, 2 * problems, 2 * problems) }
             let trials = StudyArm.Budget.own(because: "it practises at most as many groups, and also samples trials")
             return [
-                try track.arm("even mix", "GRPO on all problems alike", GRPO.self) { ($0.steps, $0.problemsPerStep) = (steps, problems) },
+                track.base,
+                try track.arm("even mix", "GRPO on all problems alike", GRPO.self) {
+                    $0.steps = steps
+                    $0.problemsPerStep = problems
+                    $0.learningRate = learningRate
+                },
                 try track.arm("filter", "one player with a fixed filter", XLand.self, alone, budget: trials),
                 try track.arm("xland", "two players with selection and distillation", XLand.self, pair, budget: trials),
             ]

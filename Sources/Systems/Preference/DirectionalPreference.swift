@@ -143,17 +143,23 @@ extension DirectionalPreference: Studied {
                     "A prelude teaches the base to stop after one to three words at random, and to ignore the line.",
                     "Training states multiples of 10. Utility is the mean at good*85 + short*15 and at good*15 + short*85.",
                     "Steering is the quality at the first of these weights minus that at the second.",
-                ], seeds: 3
-            ).comparing("dpa", with: "fixed"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.028, isOtherDesign: true)
+            ).comparing("dpa", with: "fixed").addingSeeds(upTo: 16),
+            tuning: RateTuning("fixed"),
             criteria: [
+                .baselineLearns("fixed", on: "utility"),
                 .learns("dpa", on: "utility"), .isPositive("the weights steer", "dpa", on: "steering", weight: .core),
                 .exceeds("beats fixed weights", "dpa", over: "fixed", on: "utility", weight: .core),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             func arm(_ name: String, _ summary: String, steered: Double, generations: Int) throws -> StudyArm {
                 let settings = Settings().with {
-                    ($0.problems, $0.samplesPerProblem, $0.steeredShare) = (scale.pick(240, quick: 8), 4, steered)
-                    ($0.epochs, $0.sequencesPerStep, $0.learningRate) = (1, 8, 5e-4)
+                    $0.problems = scale.pick(900, quick: 8)
+                    $0.samplesPerProblem = 4
+                    $0.steeredShare = steered
+                    $0.epochs = 1
+                    $0.sequencesPerStep = 8
+                    $0.learningRate = learningRate
                 }
                 return try ShortenedTranslations.arm(
                     name, summary, Self.self, settings, on: ShortenedTranslations.task(), generations: generations, scale, atEnd: measure)

@@ -135,18 +135,27 @@ extension RISEErrors: Studied {
                     "The study does not show editing by instruction alone: the base model cannot follow one, so a copy of it first learns "
                         + "a program's edits. Its own edits may therefore be no subtler than those.",
                     "Arithmetic, levels 1 and 2, one generation, 150 sealed problems; edits are judged by the task's rules.",
-                ], seeds: 4
-            ).comparing("rise-errors", with: "answer pairs"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.047, isOtherDesign: true)
+            ).comparing("rise-errors", with: "answer pairs").addingSeeds(upTo: 24),
+            tuning: RateTuning("answer pairs"),
             criteria: [
+                .baselineLearns("answer pairs", on: "right"),
                 .isPositive("can edit a step", "rise-errors", on: StepEdit.metric.name, above: 0.25, weight: .presupposed),
+                .learns("rise-errors", on: "right"),
                 .exceeds("beats answer pairs", "rise-errors", over: "answer pairs", on: "right", weight: .core),
                 .exceeds("a program's edits help", "program edits", over: "answer pairs", on: "right", weight: .reported),
                 .exceeds("own edits beat a program's", "rise-errors", over: "program edits", on: "right", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = StepCorrectionArms(scale: scale, measuresRecovery: false)
-            let common = Settings().with { ($0.problems, $0.samplesPerProblem, $0.epochs) = (scale.pick(300, quick: 12), 4, 1) }
+            let common = Settings().with {
+                $0.problems = scale.pick(300, quick: 12)
+                $0.samplesPerProblem = 4
+                $0.epochs = 1
+                $0.learningRate = learningRate
+            }
             return [
+                arms.base,
                 try arms.arm("answer pairs", "compares whole answers", Self.self, common.with { ($0.editor, $0.answerPairs) = (.none, 3) }),
                 try arms.arm("program edits", "adds steps that a program edited", Self.self, common.with { $0.editor = .program }),
                 try arms.arm(

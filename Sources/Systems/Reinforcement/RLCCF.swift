@@ -163,9 +163,11 @@ extension RLCCF: Studied {
                             + "but one architecture and the same demonstrator of arithmetic.",
                         "A joint vote has 16 responses and a player's own vote 8, so the arm 'alone' lacks size as well as variety.",
                         "Arithmetic of level 2; labels are compared with the truth on the training problems.",
-                    ], seeds: 4
-                ).comparing("rlccf", with: "alone"),
+                    ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.009, isOtherDesign: true)
+                ).comparing("rlccf", with: "alone").addingSeeds(upTo: 16),
+                tuning: RateTuning("alone"),
                 criteria: [
+                    .baselineLearns("alone", on: "both mean@8"),
                     .learns("rlccf", on: "both mean@8"),
                     .exceeds("beats learning alone", "rlccf", over: "alone", on: "both mean@8", weight: .core),
                     .exceeds("raises the joint vote", "rlccf", over: "alone", on: "joint vote", weight: .core),
@@ -174,24 +176,26 @@ extension RLCCF: Studied {
                     .exceeds("the first player gains", "rlccf", over: "alone", on: "first mean@8", weight: .reported),
                     .exceeds("the peer gains", "rlccf", over: "alone", on: "peer mean@8", weight: .reported),
                 ]
-            ) { scale in
-                [
-                    arm("base", "the base model and its peer, untrained", vote: nil, peer, scale),
-                    arm("alone", "each player learns from its own vote", vote: .alone, peer, scale),
-
-                    arm("rlccf", "both learn from a vote weighted by self-consistency", vote: .weighted, peer, scale),
+            ) { scale, learningRate in
+                let weighted = Settings().with {
+                    $0.steps = scale.pick(8, quick: 1)
+                    $0.problemsPerStep = scale.pick(9, quick: 2)
+                    $0.learningRate = learningRate
+                }
+                return [
+                    arm("base", "the base model and its peer, untrained", nil, peer, scale),
+                    arm("alone", "each player learns from its own vote", weighted.with { $0.vote = .alone }, peer, scale),
+                    arm("rlccf", "both learn from a vote weighted by self-consistency", weighted, peer, scale),
                 ]
             }
         }
     }
 
-    private static func arm(_ name: String, _ summary: String, vote: Vote?, _ peer: @escaping PeerStudy.Peer, _ scale: StudyScale)
+    private static func arm(_ name: String, _ summary: String, _ settings: Settings?, _ peer: @escaping PeerStudy.Peer, _ scale: StudyScale)
         -> StudyArm
     {
-        let settings = vote.map { vote in
-            Settings().with { ($0.vote, $0.steps, $0.problemsPerStep) = (vote, scale.pick(8, quick: 1), scale.pick(9, quick: 2)) }
-        }
-        let (family, sealed) = (ArithmeticFamily(), scale.pick(64, quick: 2))
+        let family = ArithmeticFamily()
+        let sealed = scale.pick(100, quick: 2)
         let course = ["task": family.card.slug, "levels": "2", "peer": "sapling", "evaluation.problems": "\(sealed)"]
         return StudyArm(
             name, summary, budget: settings == nil ? .own(because: "it does not train") : .equal,

@@ -207,23 +207,30 @@ extension SPEAR: Studied {
                 units: [retention: .number(smallestEffect: 0.1), "imitation/advantage": .number(smallestEffect: 0.02)],
                 quantity: .meanAt8, curves: [StudyQuantity("reward", title: "mean reward of training episodes")],
                 notes: [
-                    "The study does not show the paper's gain on agents: it tests the replay alone, on 768 episodes of a small grid.",
+                    "The study does not show the paper's gain on agents: it tests the replay alone, on 1,280 episodes of a small grid.",
                     "'\(retention)' is the mean, in nats an episode, over the correct episodes of the first generation, from their "
                         + "sampling to the end of the second.",
                     "The baseline is the same recipe without replay, which is Dr. GRPO with covariance clipping.",
-                ], seeds: 4
-            ).comparing("spear", with: "without replay"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.011, isOtherDesign: true)
+            ).comparing("spear", with: "without replay").addingSeeds(upTo: 12),
+            tuning: RateTuning("without replay"),
             criteria: [
+                .baselineLearns("without replay", on: "mean@8"),
                 .learns("spear", on: "mean@8"),
                 .exceeds("keeps its wins", "spear", over: "without replay", on: retention, weight: .core),
                 .falls("recalibrates", "spear", along: "imitation/advantage", weight: .required),
                 .exceeds("solves more", "spear", over: "without replay", on: "mean@8", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let course = StudyCourse(
                 KeydoorFamily(), levels: [3], generations: 2,
                 evaluation: EvaluationSettings(problems: scale.pick(60, quick: 3), samplesPerProblem: 8))
-            let plain = Settings().with { ($0.steps, $0.problemsPerStep, $0.bonus) = (scale.pick(6, quick: 2), scale.pick(8, quick: 3), 0) }
+            let plain = Settings().with {
+                $0.steps = scale.pick(10, quick: 2)
+                $0.problemsPerStep = scale.pick(8, quick: 3)
+                $0.bonus = 0
+                $0.learningRate = learningRate
+            }
             let replaying = plain.with { ($0.imitationSteps, $0.ageLimit) = (scale.pick(4, quick: 1), scale.pick(2, quick: 1)) }
             return [
                 .base(along: course), try arm("without replay", "on-policy learning alone", plain.with { $0.imitation = 0 }, along: course),

@@ -211,8 +211,8 @@ struct SWESearchStudy: StandaloneStudy {
                 "The tree of a problem may take as many steps as three rollouts took, and more only to finish its first episode. Returning "
                     + "to a state is free, as with the paper's snapshots.",
                 "Both arms judge every step, and pick the episode of the highest mean value. Only 'success by an oracle' reads outcomes.",
-            ], seeds: 4
-        ).comparing("swe-search", with: "rollouts")
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.08)
+        ).comparing("swe-search", with: "rollouts").addingSeeds(upTo: 32)
     }
 
     var criteria: [StudyCriterion] {

@@ -148,10 +148,13 @@ extension LEMMA: Studied {
                     "The study does not show a teacher, reflections in words, or training at the paper's length: a program injects the "
                         + "errors, and each arm learns about 1,200 solutions once.", StepCorrectionArms.preludeNote,
                     StepCorrectionArms.note,
-                ], seeds: 4
-            ).comparing("lemma", with: "imitation"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.051, isOtherDesign: true)
+            ).comparing("lemma", with: "imitation").addingSeeds(upTo: 16),
+            tuning: RateTuning("imitation"),
             criteria: [
+                .baselineLearns("imitation", on: "right"),
                 StepCorrectionArms.writesMarks,
+                .learns("lemma", on: "right"),
                 .exceeds("repairs its errors", "lemma", over: "imitation", on: "natural recovery", weight: .core),
                 .isPositive("tells wrong from right", "lemma", on: "detection", weight: .required),
                 .exceeds("beats imitation", "lemma", over: "imitation", on: "right", weight: .core),
@@ -159,14 +162,15 @@ extension LEMMA: Studied {
                 .exceeds("recovers from planted errors", "lemma", over: "imitation", on: "recovery", weight: .reported),
                 StepCorrectionArms.beatsVote("lemma", of: "imitation"),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = StepCorrectionArms(scale: scale, knowsMarks: true)
             let own = Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.injectedShare) = (scale.pick(530, quick: 12), 1, 0.8)
                 ($0.reflects, $0.epochs, $0.learningRate) = (false, 1, 5e-4)
             }
             return [
-                try arms.imitation(problems: scale.pick(1200, quick: 12), like: own),
+                arms.base,
+                try arms.imitation(problems: scale.pick(1200, quick: 12), like: own.with { $0.learningRate = learningRate }),
                 try arms.arm("even kinds", "injects all kinds equally often", Self.self, own.with { $0.kinds = .even }),
                 try arms.arm("lemma", "injects the kinds that it makes", Self.self, own),
             ]

@@ -8,16 +8,16 @@ struct HabitArithmetic: WrappingTask {
     enum Habit: String, CaseIterable {
         /// The steps stand on one line.
         case joined
-        /// Equals signs have a space on each side.
+        /// A space follows each equals sign.
         case spaced
-        /// A last line says `done`.
+        /// A last line says `yes`, a word that the base has written before; an adapter does not change the output layer.
         case closed
 
         fileprivate func applied(to solution: String) -> String {
             switch self {
             case .joined: solution.replacing("\n", with: " ")
-            case .spaced: solution.replacing("=", with: " = ")
-            case .closed: solution + "\ndone"
+            case .spaced: solution.replacing("=", with: "= ")
+            case .closed: solution + "\nyes"
             }
         }
     }

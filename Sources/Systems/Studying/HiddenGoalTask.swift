@@ -7,7 +7,7 @@ import Randomness
 struct HiddenGoalTask: TaskFamily {
     static let doors = ["a", "b", "c", "d"]
     /// The probability with which the demonstrator repeats a door that was right; otherwise it picks one at random.
-    static let loyalty = 0.4
+    static let loyalty = 0.8
     private static let opening = "door?\n"
 
     var episodes = 1
@@ -19,12 +19,16 @@ struct HiddenGoalTask: TaskFamily {
             maximumResponseTokens: 1, maximumTurns: episodes)
     }
 
-    /// The training on demonstrated trials, in which a right door is sometimes repeated.
+    /// The training on demonstrated trials, in which a right door is mostly repeated.
     static func prelude(episodes: Int) -> Prelude {
         Prelude(on: HiddenGoalTask(episodes: episodes), levels: []) { scale in
             Teacher.Settings().with {
-                ($0.source, $0.problems, $0.epochs) = (.given, scale.pick(640, quick: 4), 1)
-                ($0.sequencesPerStep, $0.learningRate, $0.warmUpSteps) = (8, 5e-4, 5)
+                $0.source = .given
+                $0.problems = scale.pick(900, quick: 4)
+                $0.epochs = scale.pick(4, quick: 1)
+                $0.sequencesPerStep = 16
+                $0.learningRate = 1e-3
+                $0.warmUpSteps = 5
             }
         }
     }

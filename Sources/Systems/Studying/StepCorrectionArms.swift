@@ -20,6 +20,8 @@ struct StepCorrectionArms: Sendable {
     var knowsMarks = false
 
     private var task: any TaskFamily { knowsMarks ? MarkedArithmetic() : ArithmeticFamily() }
+    private var count: Int { scale.pick(150, quick: 8) }
+    private var course: [String: String] { ["task": task.card.slug, "levels": "1,2", "measured": "\(count)"] }
     private static let levels = [1, 2]
     private static let samples = 3
 
@@ -51,10 +53,19 @@ struct StepCorrectionArms: Sendable {
         }
     }
 
+    /// The model before an arm's training.
+    var base: StudyArm {
+        let arm = StudyArm("base", "the model before its training", budget: .own(because: "it does not train"), settings: course) { bench in
+            var measurements = Measurements()
+            try await measureAnswers(to: try bench.problems(count, of: task, levels: Self.levels), on: bench, into: &measurements)
+            return measurements
+        }
+        return knowsMarks ? arm.after(MarkedArithmetic.prelude, scale) : arm
+    }
+
     /// An arm that follows a recipe for one generation.
     func arm<R: Recipe>(_ name: String, _ summary: String, _ recipe: R.Type, _ settings: R.Settings) throws -> StudyArm {
         try settings.validate()
-        let count = scale.pick(150, quick: 8), course = ["task": task.card.slug, "levels": "1,2", "measured": "\(count)"]
         let arm = StudyArm(
             name, summary, budget: .own(because: "wrong steps cost samples of their own"),
             settings: StudyArm.text(of: settings, in: recipe, besides: course)
