@@ -127,15 +127,20 @@ struct RevisionPairTests {
         }
     }
 
-    @Test("the studies' prelude shows attempts that differ and do not improve")
-    func prelude() async throws {
-        let task = IndependentAttempts()
-        var (stream, rises) = (task.problems(.train, levels: [1, 2], key: SeedTree(root: 1)), [Double]())
-        for problem in stream.next(400) {
-            let scores = task.knownTurns(for: problem).compactMap { TranslationVerifier().verdict(on: $0, for: problem).reward }
+    @Test("the studies' prelude shows attempts that depend on their drafts and do not improve")
+    func prelude() {
+        var stream = TranslationFamily().problems(.train, levels: [1, 2], key: SeedTree(root: 1))
+        var generator = SeedTree(root: 2).generator
+        var rises: [Double] = []
+        var repeatsOfWrong: [Double] = []
+        for problem in stream.next(800) {
+            let attempts = DraftReading.attempts(3, at: problem, using: &generator)
+            let scores = attempts.compactMap { TranslationVerifier().verdict(on: $0, for: problem).reward }
             rises.append(scores[2] - scores[0])
+            if scores[0] < 1 { repeatsOfWrong.append(attempts[1] == attempts[0] ? 1 : 0) }
         }
-        #expect(abs(rises.mean) < 0.04 && rises.count { $0 != 0 } > 100)
+        #expect(abs(rises.mean) < 0.02 && rises.count { $0 != 0 } > 100)
+        #expect(repeatsOfWrong.mean > DraftReading.repetition)
     }
 }
 

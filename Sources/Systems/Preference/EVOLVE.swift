@@ -126,21 +126,25 @@ extension EVOLVE: Studied {
                 units: RevisionArms.units, quantity: RevisionArms.quantity, curves: [],
                 notes: [
                     "The study does not show open-ended answers or a reward model, and the loss on revisions is our reconstruction.",
-                    "After the prelude, revisions do not depend on their drafts, so chains can differ from parallel samples only in the "
-                        + "second round.",
                     "All arms learn eight pairs a step at one learning rate; DPO has no fine-tuning stage, so it takes fewer steps.",
-                ] + RevisionArms.notes, seeds: 4
-            ).comparing("evolve", with: "dpo", orTheir: ["first", "new samples"]),
+                ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.085, isOtherDesign: true)
+            ).comparing("evolve", with: "dpo", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            tuning: RateTuning("dpo"),
             criteria: RevisionArms.criteria(for: "evolve") + [
+                .baselineLearns("dpo", on: "last"),
                 .isPositive("revisions help", "evolve", on: "gain", weight: .core),
                 .exceeds("beats DPO", "evolve", over: "dpo", on: "last", weight: .core),
                 RevisionArms.exceedsFirstAttempt("beats DPO's first attempt", "evolve", of: "dpo"),
                 .exceeds("chains beat parallel samples", "evolve", over: "parallel", on: "last", weight: .core),
                 .exceeds("first attempts rise", "evolve", over: "base", on: "first", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = RevisionArms(attempts: 3, scale: scale)
-            let own = Settings().with { ($0.problems, $0.samplesPerProblem, $0.learningRate) = (scale.pick(120, quick: 3), 1, 2e-4) }
+            let own = Settings().with {
+                $0.problems = scale.pick(120, quick: 3)
+                $0.samplesPerProblem = 1
+                $0.learningRate = learningRate
+            }
             let parallel = own.with { ($0.sampling, $0.samplesPerProblem) = (.parallel, arms.attempts) }
             let dpo = DPO.Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.beta) = (own.problems, arms.attempts, own.beta)

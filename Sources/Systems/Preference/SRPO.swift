@@ -89,18 +89,23 @@ extension SRPO: Studied {
                     "The study does not show robustness, which is the paper's main claim, or preferences of people: the verifier orders "
                         + "at most 360 pairs.",
                     "All arms learn the same pairs once, eight a step at one learning rate; SRPO's fine-tuning stage is off.",
-                ] + RevisionArms.notes, seeds: 4
-            ).comparing("srpo", with: "dpo", "ipo", orTheir: ["first", "new samples"]),
+                ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.032, isOtherDesign: true)
+            ).comparing("srpo", with: "dpo", "ipo", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            tuning: RateTuning("dpo"),
             criteria: RevisionArms.criteria(for: "srpo") + [
+                .baselineLearns("dpo", on: "last"),
                 .isPositive("revisions help", "srpo", on: "gain", weight: .core),
                 .exceeds("beats DPO and IPO", "srpo", overBestOf: ["dpo", "ipo"], on: "last", weight: .core),
                 RevisionArms.exceedsFirstAttempt("beats IPO's first attempt", "srpo", of: "ipo"),
                 .exceeds("gains more than IPO", "srpo", over: "ipo", on: "gain", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = RevisionArms(attempts: 3, scale: scale)
             let own = Settings().with {
-                ($0.problems, $0.temperature, $0.imitationEpochs, $0.learningRate) = (scale.pick(360, quick: 4), 1.5, 0, 2e-4)
+                $0.problems = scale.pick(360, quick: 4)
+                $0.temperature = 1.5
+                $0.imitationEpochs = 0
+                $0.learningRate = learningRate
             }
             let dpo = DPO.Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.temperature) = (own.problems, own.samplesPerProblem, own.temperature)

@@ -167,18 +167,20 @@ extension EvoScale: Studied {
                     "The study does not show patches, a population or selection by a scorer.",
                     "A draft's score is settled before its revision is drawn, so subtracting it is a baseline: the two rewards differ in "
                         + "their noise and scale, not in the attempts that they favour.",
-                ] + RevisionArms.notes, seeds: 4
-            ).comparing("evoscale", with: "score", orTheir: ["first", "new samples"]),
+                ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.048, isOtherDesign: true)
+            ).comparing("evoscale", with: "score", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            tuning: RateTuning("score"),
             criteria: RevisionArms.criteria(for: "evoscale") + [
+                .baselineLearns("score", on: "last"),
                 .exceedsWithin("scores rise", "evoscale", "last score", over: "first score", weight: .core),
                 .exceeds("the rise beats the score", "evoscale", over: "score", on: "last score", weight: .core),
                 .isPositive("accuracy rises", "evoscale", on: "gain", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = RevisionArms(attempts: 3, scale: scale)
             let own = Settings().with {
                 ($0.mutationProblems, $0.steps, $0.problemsPerStep) = scale.pick((40, 16, 10), quick: (2, 1, 2))
-                $0.learningRate = 2e-4
+                $0.learningRate = learningRate
             }
             return [
                 arms.base, try arms.arm("score", "each attempt is rewarded by its score", EvoScale.self, own.with { $0.reward = .score }),

@@ -211,17 +211,22 @@ extension PIT: Studied {
                         + "translation but never to compare two, so the gap is the difference of two grades; among the revisions of one "
                         + "draft that is an ordinary reward.",
                     "The verifier orders at most 300 pairs; a quarter of them test the gap model. There is one revision.",
-                ] + RevisionArms.notes, seeds: 4
-            ).comparing("pit", with: "fine-tuned", orTheir: ["first", "new samples"]),
+                ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.046, isOtherDesign: true)
+            ).comparing("pit", with: "fine-tuned", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            tuning: RateTuning("fine-tuned"),
             criteria: RevisionArms.criteria(for: "pit") + [
+                .baselineLearns("fine-tuned", on: "last"),
                 .isPositive("the gap model orders pairs", "pit", on: "gap/accuracy", above: 0.5, weight: .presupposed),
                 .isPositive("revisions help", "pit", on: "gain", weight: .core),
                 .exceeds("beats fine-tuning", "pit", over: "fine-tuned", on: "last", weight: .core),
                 .exceeds("own drafts help", "pit", over: "given drafts", on: "last", weight: .core),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = RevisionArms(attempts: 2, scale: scale)
-            let taught = Settings().with { ($0.problems, $0.learningRate) = (scale.pick(300, quick: 16), 2e-4) }
+            let taught = Settings().with {
+                $0.problems = scale.pick(300, quick: 16)
+                $0.learningRate = learningRate
+            }
             let own = taught.with {
                 ($0.steps, $0.givenSteps, $0.draftsPerStep) = scale.pick((16, 8, 12), quick: (2, 1, 2))
                 ($0.gap, $0.testedShare, $0.klCoefficient) = (.separate, 0.25, 0)

@@ -12,18 +12,34 @@ struct DemonstrationTask: TaskFamily {
     private let demonstration: @Sendable (_ index: Int, _ key: SeedTree) -> Demonstration
 
     /// The training on `count` demonstrations, or on 16 in the quick form.
+    ///
+    /// - Parameter decays: Whether the learning rate falls along a cosine, which leaves less noise in the weights.
     static func prelude(
-        _ slug: String, count: Int, epochs: Int, demonstration: @escaping @Sendable (_ index: Int, _ key: SeedTree) -> Demonstration
+        _ slug: String, count: Int, epochs: Int, decays: Bool = false,
+        demonstration: @escaping @Sendable (_ index: Int, _ key: SeedTree) -> Demonstration
     ) -> Prelude {
         let card = TaskCard(
             slug: slug, summary: "Reply as the demonstrator does.", levels: [TaskLevel(1, "all")], defaultLevels: [1],
             maximumResponseTokens: 48)
-        return Prelude(on: DemonstrationTask(card: card, count: count, demonstration: demonstration), levels: []) { scale in
-            Teacher.Settings().with {
-                ($0.source, $0.problems, $0.epochs) = (.given, scale.pick(count, quick: 16), scale.pick(epochs, quick: 1))
-                ($0.sequencesPerStep, $0.learningRate, $0.warmUpSteps) = (16, 1e-3, 20)
-            }
-        }
+        return Prelude(
+            on: DemonstrationTask(card: card, count: count, demonstration: demonstration), levels: [],
+            by: { scale in
+                let settings = Teacher.Settings().with {
+                    $0.source = .given
+                    $0.problems = scale.pick(count, quick: 16)
+                    $0.epochs = scale.pick(epochs, quick: 1)
+                    $0.sequencesPerStep = 16
+                    $0.learningRate = 1e-3
+                    $0.warmUpSteps = 20
+                }
+                var teacher = Teacher(settings: settings)
+                if decays {
+                    teacher.plan = TrainingPlan(
+                        epochs: settings.epochs, sequencesPerStep: settings.sequencesPerStep, warmUpSteps: settings.warmUpSteps,
+                        schedule: .cosine(warmUp: 0, floor: 0.05), optimizer: teacher.plan.optimizer)
+                }
+                return teacher
+            })
     }
 
     /// All demonstrations are training problems.

@@ -1,5 +1,4 @@
 import Autodidact
-import Randomness
 import TaskLibrary
 
 /// A factory for the arms of studies of revision without feedback, which translate and share one prelude.
@@ -11,7 +10,7 @@ struct RevisionArms: Sendable {
     /// The units of the figures that every arm measures.
     static let units: [String: StudyUnit] = [
         "first": .share, "last": .share, "first score": .share, "last score": .share, "new samples": .share, "best sample": .share,
-        "lead": .difference,
+        "lead": .difference, "same as its draft": .share, "same as another draft": .share,
     ]
 
     /// The figure by which the arms are shown.
@@ -21,14 +20,16 @@ struct RevisionArms: Sendable {
     static let notes = [
         "Translation, levels 1 and 2, at temperature 1. 'lead' is the accuracy of the last attempt minus that of a majority vote of new "
             + "samples at equal tokens; 'best sample' is that of as many new samples as attempts if the verifier picks one, an oracle.",
-        "All arms begin with one prelude that teaches the form of later attempts but no improvement: its attempts are drawn "
-            + "independently from the base's demonstrator. Its size was chosen on held-out problems; intervals leave out its variation.",
+        "The prelude teaches reading a draft, but no improvement: a later attempt repeats the one before with probability "
+            + "\(DraftReading.repetition), right or wrong, and is otherwise a new one of the base's demonstrator.",
+        "'same as another draft' compares a second attempt with the first of another episode on the same problem.",
     ]
 
-    /// The criteria of all these studies: the base can answer again, the arm learns, and its attempts are compared with new samples.
+    /// The criteria of all these studies: the base reads its draft, the arm learns, and its attempts are compared with new samples.
     static func criteria(for arm: String) -> [StudyCriterion] {
         [
             .isPositive("can answer again", "base", on: "last score", above: 0.5, weight: .presupposed),
+            .exceedsWithin("reads its draft", "base", "same as its draft", over: "same as another draft", by: 0.1, weight: .presupposed),
             .learns(arm, on: "last"),
             .isPositive("beats a vote at equal tokens", arm, on: "lead", weight: .reported),
             .exceedsWithin("beats the best new sample", arm, "last", over: "best sample", weight: .reported),
@@ -46,10 +47,10 @@ struct RevisionArms: Sendable {
     /// The model after the prelude.
     var base: StudyArm {
         var arm = StudyArm("base", "the model after the prelude", budget: .own(because: "it does not train"), settings: course) {
-            try await measured(Measurements(), on: $0)
+            try await measured(try await repetitions(on: $0), on: $0)
         }
         arm.isShared = true
-        return arm.after(Self.prelude, scale)
+        return arm.after(DraftReading.prelude, scale)
     }
 
     /// An arm that follows a recipe, on the task of one answer unless the recipe needs attempts.
@@ -66,18 +67,8 @@ struct RevisionArms: Sendable {
                 measurements.append($0.metrics, step: $0.number)
             }
             return try await measured(measurements, on: bench)
-        }.after(Self.prelude, scale)
+        }.after(DraftReading.prelude, scale)
     }
-
-    /// Fine-tuning on episodes whose attempts are independent demonstrations.
-    static let prelude = Prelude(
-        on: IndependentAttempts(), levels: levels,
-        by: { scale in
-            let plan = TrainingPlan(
-                sequencesPerStep: 8, warmUpSteps: 5, schedule: .cosine(warmUp: 0, floor: 0.1),
-                optimizer: OptimizerParameters(learningRate: 1e-3))
-            return Teacher(answers: scale.pick(2800, quick: 8), by: plan)
-        })
 
     private static let levels = StudyTrack.translation.levels
 
@@ -89,28 +80,26 @@ struct RevisionArms: Sendable {
         ["task": task.card.slug, "verifier": task.verifier.version, "attempts": "\(attempts)", "measured": "\(measuredProblems)"]
     }
 
+    /// How often a second attempt equals its own draft, and that of another episode; a model that ignores drafts does both equally often.
+    private func repetitions(on bench: StudyBench) async throws -> Measurements {
+        let twice = AttemptsTask(TranslationFamily(), count: 2, feedback: .neutral)
+        let groups_P = try await bench.answers(to: measuredProblems, of: twice, levels: Self.levels, samples: 2)
+        var measurements = Measurements()
+        for (name, drafter) in [("same as its draft", 0), ("same as another draft", 1)] {
+            let scores = groups_P.map { episodes -> (problem: String, score: Double) in
+                let revision = episodes[0].judgedAttempts.dropFirst().first?.response
+                return (episodes[0].problem.id, revision == episodes[drafter].judgedAttempts.first?.response ? 1 : 0)
+            }
+            measurements.set(name, toMeanOf: scores)
+        }
+        return measurements
+    }
+
     private func measured(_ measurements: Measurements, on bench: StudyBench) async throws -> Measurements {
         var measurements = measurements
         try await bench.measureAttempts(at: task, levels: Self.levels, problems: measuredProblems, samples: 1, into: &measurements)
         let samples_P = try await bench.answers(to: measuredProblems, of: task.base, levels: Self.levels, samples: attempts)
         measurements["best sample"] = samples_P.map { $0.contains(where: \.verdict.isCorrect) ? 1.0 : 0 }.mean
         return measurements
-    }
-}
-
-/// Three attempts at a translation, whose known turns are independent demonstrations.
-struct IndependentAttempts: WrappingTask {
-    let base: any TaskFamily = AttemptsTask(TranslationFamily(), count: 3, feedback: .neutral)
-
-    var card: TaskCard {
-        let card = base.card
-        return TaskCard(
-            slug: "independent-attempts", summary: card.summary, levels: card.levels, defaultLevels: card.defaultLevels,
-            maximumResponseTokens: card.maximumResponseTokens, maximumTurns: card.maximumTurns)
-    }
-
-    func knownTurns(for problem: Problem) -> [String] {
-        var generator = SeedTree(root: 0)(named: card.slug)(named: problem.id).generator
-        return (0..<card.maximumTurns).map { _ in TranslationFamily().demonstration(for: problem, using: &generator) }
     }
 }
