@@ -45,7 +45,7 @@ class CardFigure:
     # The system's standing against the best plain method; None if it has none.
     standing: Standing | None = None
     has_plain_gained: bool = False
-    # The lead of a training in numbers, which `autodidact recipes` prints.
+    # The paired lead of a training in numbers, which `autodidact recipes` prints.
     comparison: Row = field(default_factory=dict)
 
 
@@ -117,7 +117,8 @@ def run_figure(trial: CardTrial, outcome: Outcome, plain: dict[str, Outcome]) ->
         f"That method changed the start by {gained}, in {plain[name].seconds} s."
     )
     figures = {"name": name, "lead": round(ahead.value, 1), "low": round(ahead.low, 1), "high": round(ahead.high, 1)}
-    return CardFigure(kind, findings, ahead.standing, gained.low > 0, {"n": len(run["after"]), "seeds": 1, "plain": figures})
+    comparison = {"n": len(run["after"]), "seeds": 1, "plain": figures} if run["problems"] == best["problems"] else {}
+    return CardFigure(kind, findings, ahead.standing, gained.low > 0, comparison)
 
 
 def solver_figure(result: Row) -> CardFigure:

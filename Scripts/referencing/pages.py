@@ -214,8 +214,9 @@ def systems(program: Program, page: str) -> Blocks:
 
     def row(goal: Any) -> list[str]:
         want = f"`{goal['want']}`: [{goal['summary']}]({os.path.relpath(goal['page'], 'docs/reference')})"
-        first = "`improve`, then " if goal.get("command", "").startswith("autodidact improve ") else ""
-        return [want, first + suggested(goal["recommended"]), suggested(goal["others"]), goal.get("note", "")]
+        start = "`improve`" if goal.get("command", "").startswith("autodidact improve ") else ""
+        first = ", then ".join(filter(None, [start, suggested(goal["recommended"])]))
+        return [want, first, suggested(goal["others"]), goal.get("note", "")]
 
     def goals() -> str:
         found = find_all(r'= Situation\((?:\s*"([\w-]+)",\s+"([^"]+)")?', "Systems/Guide/")

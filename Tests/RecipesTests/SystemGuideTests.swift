@@ -101,6 +101,13 @@ struct SystemGuideTests {
         #expect(text.contains(system.standing + ", loses") && text.contains(StudyFinding.loses.meaning))
     }
 
+    @Test("a goal without a recommendation lists its systems with their commands and losses")
+    func withoutRecommendation() throws {
+        let text = SystemGuide.text(of: try SystemGuide.advice(have: "preferences"))
+        #expect(text.contains("none of these is recommended") && !text.contains("more with --all"))
+        #expect(text.contains("--preferences marked.jsonl") && text.contains("on a real model it lost to online-rft"))
+    }
+
     @Test("a goal alone is looked up in every situation")
     func goalAlone() throws {
         #expect(Set(try SystemGuide.advice(want: "accuracy").map(\.have)).isSuperset(of: ["answers", "prompts", "api-model"]))

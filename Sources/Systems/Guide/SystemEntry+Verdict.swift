@@ -38,7 +38,7 @@ extension StudyVerdict {
         case .partly: "a core part of the claim held; another did not, or was not tested"
         case .notReproduced: "no core part of the claim held"
         case .undecided: "the study was too small to tell"
-        case .outOfReach: "the study's model lacks an ability that the claim presupposes"
+        case .outOfReach: "the study's model or task lacks something that the claim presupposes"
         case .ours: "the source states no result, and our own claim held"
         }
     }

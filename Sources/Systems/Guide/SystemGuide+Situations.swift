@@ -81,7 +81,8 @@ extension SystemGuide {
                 "accuracy", "a better model", page: "guides/improve",
                 start: "run grpo --task prompts.jsonl --verifier vote:number --model DIR",
                 recommended: [], others: ["ssr-zero", "sharpening", "evol-rl", "tsr", "self", "internal-consistency"],
-                note: "The recipes train without answers, but the gate needs some; a majority vote can supply them."),
+                note: "The recipes train without answers, but the gate needs some; a majority vote can supply them. On a real "
+                    + "model, their rivals had answers."),
             Goal(
                 "peers", "models that teach each other", page: "guides/methods", recommended: [], others: ["comas", "rlccf"],
                 note: "On real rows, neither comas nor rlccf has beaten the plain training of one model."),

@@ -18,10 +18,10 @@ extension SystemGuide {
 
     /// Advice as text: for each goal its first command and its recommended systems, then the meaning of their verdicts.
     ///
-    /// - Parameter showsOthers: Whether the other systems are listed too; if not, they are counted.
+    /// - Parameter showsOthers: Whether the other systems are listed too; if not, they are counted, unless none is recommended.
     public static func text(of advice: [Advice], showsOthers: Bool = false) -> String {
         guard !advice.isEmpty else { return "This program includes none of the systems for that." }
-        let shown = advice.flatMap { $0.recommended + (showsOthers ? $0.others : []) }
+        let shown = advice.flatMap { $0.listed(withOthers: showsOthers) }
         let ending = "'autodidact recipes show NAME' explains a system, and the files that its command reads."
         let words: [String] = shown.map(\.standing) + shown.compactMap(\.finding?.rawValue)
         return (advice.map { section($0, showsOthers: showsOthers) } + [legend(for: words) + "\n" + ending]).joined(separator: "\n\n")
@@ -38,16 +38,16 @@ extension SystemGuide {
         var lines = ["--have \(advice.have) --want \(advice.want): \(advice.summary) (\(advice.page))"]
         if let command = advice.command { lines.append("  start with: " + command) }
         if let note = advice.note { lines.append("  " + note) }
-        let systems = advice.recommended + (showsOthers ? advice.others : [])
+        let systems = advice.listed(withOthers: showsOthers)
         let rows = aligned(systems.map { ["  " + $0.slug, $0.standing + StudyFinding.suffix($0.finding), $0.summary] })
         for (place, system) in systems.enumerated() {
-            if place == advice.recommended.count { lines.append("  others:") }
+            if place == advice.recommended.count { lines.append(place == 0 ? "  none of these is recommended:" : "  others:") }
             lines.append(rows[place])
             if let lead = system.realModel { lines.append("      on a real model it " + lead.inWords) }
             if let lead = RecordedVerdicts.bySlug[system.slug]?.lead { lines.append("      in its study it " + lead) }
-            if place < advice.recommended.count, let command = system.command { lines.append("      " + command) }
+            if let command = system.command { lines.append("      " + command) }
         }
-        if !showsOthers && !advice.others.isEmpty { lines.append("  and \(advice.others.count) more with --all") }
+        if systems.count < advice.recommended.count + advice.others.count { lines.append("  and \(advice.others.count) more with --all") }
         return lines.joined(separator: "\n")
     }
 
@@ -57,5 +57,11 @@ extension SystemGuide {
         return rows.map { cells in
             zip(cells, widths).dropLast().map { $0 + String(repeating: " ", count: $1 - $0.count + 2) }.joined() + (cells.last ?? "")
         }
+    }
+}
+
+extension SystemGuide.Advice {
+    fileprivate func listed(withOthers: Bool) -> [SystemGuide.Suggestion] {
+        recommended + (withOthers || recommended.isEmpty ? others : [])
     }
 }
