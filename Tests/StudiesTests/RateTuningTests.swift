@@ -1,4 +1,5 @@
 import Autodidact
+import Foundation
 import TestSupport
 import Testing
 
@@ -7,9 +8,10 @@ import Testing
 @Suite("The learning rate of a study")
 struct RateTuningTests {
     /// A study whose baseline is best at the rate 0.5, and whose system would be best at the highest.
-    private static func study(tuning baseline: String) -> ComparisonStudy {
+    private static func study(tuning baseline: String, rival: String = "plain") -> ComparisonStudy {
         ComparisonStudy(
-            ScriptedStudy().card, tuning: RateTuning(baseline, among: [0.25, 0.5, 0.75], by: "mean@4"),
+            ScriptedStudy().card.comparing("system", with: rival),
+            tuning: RateTuning(baseline, among: [0.25, 0.5, 0.75], by: "mean@4"),
             criteria: [.exceeds("differs", "system", over: "plain", on: "mean@4", weight: .core)]
         ) { _, rate in
             func arm(_ name: String, settings: [String: String], result: Float) -> StudyArm {
@@ -31,8 +33,21 @@ struct RateTuningTests {
         let runner = StudyRunner(policy: ScriptedPolicy(), versions: [:], clock: ManualClock())
         let record = try await runner.run(Self.study(tuning: "plain"), seeds: 3, scale: .full, cells: nil, command: "")
         #expect(record.arms.map(\.estimate) == [0.125, 0.25, 0.5])
-        #expect(record.arms[0].settings.isEmpty)
+        #expect(record.arms[0].settings.isEmpty && record.arms[2].valueInUse(of: "own rate") == "0.5")
         #expect(record.baselineTuning?.hasPrefix("'plain' takes the best of the learning rates 0.25, 0.5, 0.75") == true)
+    }
+
+    @Test("a lead over another baseline counts as untuned", arguments: ["plain", "frozen"])
+    func lead(rival: String) async throws {
+        let runner = StudyRunner(policy: ScriptedPolicy(), versions: [:], clock: ManualClock())
+        let record = try await runner.run(Self.study(tuning: "plain", rival: rival), seeds: 3, scale: .full, cells: nil, command: "")
+        #expect(record.lead?.isBaselineUntuned == (rival == "frozen"))
+    }
+
+    @Test("a card keeps its tuned baseline and its most seeds in JSON")
+    func encoding() throws {
+        let card = Self.study(tuning: "plain").card.addingSeeds(upTo: 12)
+        #expect(try JSONDecoder().decode(StudyCard.self, from: JSONEncoder().encode(card)) == card)
     }
 
     @Test("a baseline that is missing, or that ignores the rate, is refused", arguments: ["plane", "frozen"])

@@ -83,7 +83,7 @@ struct StoppingRuleTests {
         var generator = SeedTree(root: 1).generator
         let rule = Self.card.stoppingRule
         var passes = 0
-        for _ in 0..<2000 {
+        for _ in 0..<5000 {
             let cells = (1...UInt64(rule.maximumSeeds)).map { seed in
                 var measurements = Measurements()
                 measurements["effect"] = generator.uniform() - generator.uniform()
@@ -93,6 +93,6 @@ struct StoppingRuleTests {
             let seeds = try rule.seedCounts.first { try StoppingRule.stops([Self.core], on: results($0), seeds: $0) }
             if try Self.core.check(results(seeds ?? rule.maximumSeeds)).holds { passes += 1 }
         }
-        #expect(30..<80 ~= passes, "\(passes) of 2,000")
+        #expect(100..<200 ~= passes, "\(passes) of 5,000")
     }
 }

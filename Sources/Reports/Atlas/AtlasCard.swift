@@ -210,7 +210,7 @@ public enum AtlasCard {
 
     private static func settings(_ recipe: any Recipe.Type, in arm: StudyArmRecord?) -> String {
         let rows = recipe.settingLines.map { key, value, help in
-            "| `\(key)` | \(value) | \(AtlasPage.cell(arm?.settings[key] ?? "–")) | \(AtlasPage.cell(help)) |"
+            "| `\(key)` | \(value) | \(AtlasPage.cell(arm?.valueInUse(of: key) ?? "–")) | \(AtlasPage.cell(help)) |"
         }
         let head = "| setting | default | in the study | meaning |\n|---|---:|---:|---|"
         return "## Settings\n\n" + (arm.map { "In the study: those of the arm *\($0.name)*.\n\n" } ?? "")

@@ -57,7 +57,7 @@ public enum AtlasPage {
         | partly | A core check holds, but another check that counts does not, a clause is untested, or a baseline was handicapped. |
         | not reproduced | Every core check fails, and none is open. |
         | undecided | No core check holds and one is open, or a presupposed check is open. |
-        | out of reach | The model lacks an ability that the claim presupposes. |
+        | out of reach | The model lacks an ability that the claim presupposes, or the baseline does not behave as presupposed. |
         | ours | As reproduced, but the source states no result, so the claim is ours. |
 
         A verdict is about the paper's claim. The first of these *findings* that applies follows it:
@@ -81,9 +81,11 @@ public enum AtlasPage {
         - A check that does not hold is *open* if its interval includes a value that would pass, and *fails* otherwise.
         - A study with *at most* so many seeds doubles them in blocks. It stops early if 99 % intervals show that an ability is missing, or
           decide all core checks and the verdict. Each early look adds at most 0.5 points to a check's one-sided error rate of 2.5 %.
+          Estimates are not corrected for stopping early.
         - A check that cannot fail has no vote. Intervals are not corrected for the number of checks.
         - A *plain baseline* is the base, or an arm without the system's main idea, an oracle or a larger budget. The one with the best
           mean counts, which is slightly against the system. Most studies named these arms after their run.
+        - If only the baseline's learning rate is tuned, the system usually takes that rate too, which favours the baseline.
         - A system *ties* with that baseline if the interval includes 0, or if the difference is below the smallest effect.
 
         ## How to read a card

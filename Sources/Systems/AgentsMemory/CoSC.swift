@@ -172,9 +172,10 @@ extension CoSC: Studied {
                         + "choice makes it. 'one call' shows how much of it a policy gets by learning a better first call.",
                     "'check' is the share of wrong first results that the policy rejects, minus that of right ones.",
                     "All arms begin with one prelude, whose size was chosen on held-out problems; intervals leave out its variation.",
-                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.055, isOtherDesign: true)
+                    "The first draw was partly reproduced. The second tuned 'one call', which no core check reads.",
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.059, isOtherDesign: true)
             ).comparing("cosc", with: "one call", "taught chains").addingSeeds(upTo: 32),
-            tuning: RateTuning("one call"),
+            tuning: RateTuning("taught chains"),
             criteria: [
                 .exceedsWithin("retries repair", "cosc", "right", over: "first call", weight: .core),
                 .isPositive("checks tell right from wrong", "cosc", on: "check", weight: .required),

@@ -317,7 +317,9 @@ extension OneReward: Studied {
                 $0.judgeLearningRate = learningRate
             }
             func arm(_ name: String, _ summary: String, _ form: Judges.Form) -> StudyArm {
-                let (family, levels, count) = (ShortenedTranslations.family, ShortenedTranslations.levels, scale.pick(150, quick: 8))
+                let family = ShortenedTranslations.family
+                let levels = ShortenedTranslations.levels
+                let count = scale.pick(150, quick: 8)
                 let place = ["judges": form.rawValue, "tests": "\(count)"]
                 return StudyArm(
                     name, summary, budget: .own(because: "it samples nothing"),

@@ -149,7 +149,7 @@ extension PSEC: Studied {
                         + "and 80 steps; with 8 answers, the new adapter learned nothing.",
                     "Each seed trains its own library, which its arms share; those tokens count in no arm.",
                     "The first two draws were out of reach, with almost no right answer: adapters could not learn two of the habits. These "
-                        + "were simplified on other problems.",
+                        + "were simplified in trials on another draw.",
                 ], seeds: 4, draw: 2, baselineTuning: "The new adapter takes the best of the learning rates 0.001, 0.003 and 0.01."
             ).comparing("psec", with: "new adapter", "even mix", "sum").addingSeeds(upTo: 16),
             criteria: [

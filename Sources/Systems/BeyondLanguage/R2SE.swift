@@ -126,7 +126,7 @@ extension R2SE: Studied {
                 notes: [
                     "The study does not show driving, nor the paper's own switch, whose details are not confirmed.",
                     "The task is translation, since no arm learned the hard cases of arithmetic. Hard and easy sentences share their "
-                        + "words, so training on the hard ones need not cause forgetting.",
+                        + "words, so training on the hard ones helps both, and the study cannot test the claim about forgetting.",
                     "'in doubt' and 'without doubt' are the accuracies on either side of the base's threshold; 'always' is that of the "
                         + "adapter without the switch. Without doubt the switch gives the base's answers by construction.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.049, isOtherDesign: true)
@@ -135,6 +135,7 @@ extension R2SE: Studied {
             criteria: [
                 .baselineLearns("all weights", on: "in doubt"),
                 .exceedsWithin("doubt marks failures", "base", "without doubt", over: "in doubt", weight: .presupposed),
+                .exceeds("the baseline forgets", "base", over: "all weights", on: "without doubt", weight: .presupposed),
                 .holdsUp("gains as much", "switched", against: "all weights", on: "in doubt", within: 0.03, weight: .required),
                 .exceeds("forgets less", "switched", over: "all weights", on: "without doubt", weight: .core),
                 .learns("switched", on: "in doubt"),

@@ -153,7 +153,7 @@ extension ReLIC: Studied {
                 of: ReLIC.self,
                 claim: [
                     .clause("With equally many episodes, partial updates teach more than one update a trial.", by: "partial updates pay"),
-                    .clause("The agent improves from episode to episode on unseen goals.", by: "learns in context"),
+                    .untested("The agent improves from episode to episode on unseen goals.", because: "the prelude already teaches that"),
                     .untested("Sink-KV helps in long contexts.", because: "it is not implemented, and a trial has about 100 tokens"),
                 ],
                 planned: ["Partial updates reach the same success in several times fewer steps, and Sink-KV helps as the context grows."],
@@ -165,8 +165,8 @@ extension ReLIC: Studied {
                         + "and the same door is right throughout a trial.",
                     "The prelude imitates a demonstrator that picks at random, but repeats a right door in 80 % of the cases; the paper's "
                         + "agent starts from random weights.",
-                    "So the prelude itself teaches some learning in context; the study tests how fast reinforcement strengthens it.",
-                    "Partial updates take four times as many optimiser steps at the same learning rate.",
+                    "That share and the prelude's size were chosen on another draw; at 40 % the model never learned to repeat.",
+                    "Partial updates take four times as many optimiser steps at the baseline's best rate, which may be too high for them.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.035, isOtherDesign: true)
             ).comparing("relic", with: "one update").addingSeeds(upTo: 16),
             tuning: RateTuning(other),
@@ -175,7 +175,7 @@ extension ReLIC: Studied {
                 .isPositive("picks doors", "base", on: first, above: 0.1, weight: .presupposed), .learns(arm, on: last),
                 .exceedsWithin("repeats a right door", "base", last, over: first, weight: .presupposed),
                 .exceeds("partial updates pay", arm, over: other, on: last, weight: .core),
-                .exceedsWithin("learns in context", arm, last, over: first, weight: .required),
+                .exceedsWithin("learns in context", arm, last, over: first, weight: .reported),
             ]
         ) { scale, learningRate in
             let episodes = scale.pick(8, quick: 4)

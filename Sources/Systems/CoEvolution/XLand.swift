@@ -217,7 +217,7 @@ extension XLand: Studied {
                     "Filter and selection dominate an even mix in the low percentiles and in participation.",
                     "The second generation dominates the first without losing solved problems.",
                 ],
-                departures: ["Only the mechanism votes: the share of practised groups whose rewards are all equal. mean@8 is reported."],
+                departures: ["The core check is the mechanism: the share of practised groups whose rewards are all equal."],
                 units: [flat: .share], quantity: .meanAt8, curves: [StudyQuantity(flat, title: "practised groups without a signal")],
                 notes: [
                     "The study does not show generally capable agents, or that the filter is worth its episodes: it uses single answers "

@@ -29,10 +29,11 @@ struct BaselineComparison: Sendable, Hashable, Codable {
         var leads: [StudyLead] = []
         for baseline in baselines + (results.cells["base"] == nil ? [] : ["base"]) {
             for figure in [measurement] + alternatives {
+                let isUntuned = card.tunedBaseline.map { $0 != baseline || figure != measurement } ?? hasUntunedArms
                 let other = (measurement: figure, arm: baseline)
                 let difference = try lowerIsBetter ? results.difference(other, minus: own) : results.difference(own, minus: other)
                 let name = figure == measurement ? baseline : "\(baseline), \(figure)"
-                leads.append(lead(difference.estimate, over: name, isUntuned: hasUntunedArms && baseline != "base"))
+                leads.append(lead(difference.estimate, over: name, isUntuned: isUntuned && baseline != "base"))
             }
         }
         return leads.reduce(leads[0]) { $1.estimate < $0.estimate ? $1 : $0 }

@@ -44,6 +44,11 @@ public struct Prelude: Sendable {
 }
 
 extension StudyArm {
+    /// The text between the candidates of a tuned setting.
+    fileprivate static let candidateSeparator = " | "
+    /// The measurement that holds the index of the chosen one.
+    fileprivate static let chosenCandidate = "candidate"
+
     /// The same arm, beginning with the weights of a prelude and a fresh optimiser; those are its base.
     public func after(_ prelude: Prelude, _ scale: StudyScale) -> StudyArm {
         let own = prelude.arm(scale).settings.map { (Prelude.settingsPrefix + $0.key, $0.value) }
@@ -73,13 +78,22 @@ extension StudyArm {
         var settings = ["tuned by": measurement]
         for key in Set(all.flatMap(\.settings.keys)) {
             let values = all.map { $0.settings[key] ?? "" }
-            settings[key] = Set(values).count == 1 ? values[0] : values.joined(separator: " | ")
+            settings[key] = Set(values).count == 1 ? values[0] : values.joined(separator: candidateSeparator)
         }
         return StudyArm(all[0].name, all[0].summary, budget: all[0].budget, settings: settings) { bench in
             let best = try await bench.best(of: trials ?? candidates, by: measurement)
             var measurements = try await all[best].run(bench)
-            measurements["candidate"] = Double(best)
+            measurements[chosenCandidate] = Double(best)
             return measurements
         }
+    }
+}
+
+extension StudyArmRecord {
+    /// The value of a setting; of a tuned one, the candidate that was chosen.
+    package func valueInUse(of key: String) -> String? {
+        let candidates = settings[key]?.split(separator: StudyArm.candidateSeparator, omittingEmptySubsequences: false) ?? []
+        let chosen = candidates.enumerated().first { Double($0.offset) == measurements[StudyArm.chosenCandidate]?.estimate }
+        return chosen.map { String($0.element) } ?? settings[key]
     }
 }

@@ -3,7 +3,7 @@
 /// Other arms may adopt that rate, but have no trials. A trial has one seed, so separate choices would differ by chance, and many seeds
 /// would then mistake the difference between two rates for one between two methods.
 struct RateTuning: Sendable {
-    private let baseline: String
+    fileprivate let baseline: String
     private let rates: [Float]
     private let measurement: String?
 
@@ -16,8 +16,8 @@ struct RateTuning: Sendable {
 
     /// The sentence for the card.
     fileprivate var text: String {
-        "'\(baseline)' takes the best of the learning rates \(rates.map { "\($0)" }.joined(separator: ", ")) on other problems. The "
-            + "other arms are not tuned for themselves: they take the same rate, or keep one that was fixed beforehand."
+        "'\(baseline)' takes the best of the learning rates \(rates.map { "\($0)" }.joined(separator: ", ")) on another draw of problems. "
+            + "The other arms are not tuned for themselves: they take the same rate, or keep one that was fixed beforehand."
     }
 
     /// The arms at the best rate; one whose settings do not depend on the rate stays as it is.
@@ -48,6 +48,7 @@ extension ComparisonStudy {
     ) {
         var described = card
         described.baselineTuning = tuning.text
+        described.tunedBaseline = tuning.baseline
         self.init(described, criteria: criteria) { try tuning.arms(of: card, $0, from: arms) }
     }
 }

@@ -22,6 +22,9 @@ struct RevisionArms: Sendable {
             + "samples at equal tokens; 'best sample' is that of as many new samples as attempts if the verifier picks one, an oracle.",
         "The prelude teaches reading a draft, but no improvement: a later attempt repeats the one before with probability "
             + "\(DraftReading.repetition), right or wrong, and is otherwise a new one of the base's demonstrator.",
+        "That holds for half of the drafts. The others translate another sentence and are always repeated, so the model must read them.",
+        "The prelude's size was chosen on another draw. The model still copies imperfectly, so there the base lost 5 points in two "
+            + "revisions, which a method must first make up.",
         "'same as another draft' compares a second attempt with the first of another episode on the same problem.",
     ]
 
