@@ -102,4 +102,28 @@ struct SharedWorkTests {
         #expect(trials.values.count == 3 && !trials.values.contains(study.card.draw))
         #expect(arms[0].settings["value"] == "0.2 | 0.7 | 0.4" && arms[0].measurements["candidate"]?.estimate == 1)
     }
+
+    @Test("an arm that adopts a choice runs again if only the settings of the trials change")
+    func changedTrials() async throws {
+        @Sendable func candidates(_ name: String, _ values: [Double]) -> [StudyArm] {
+            values.map { value in
+                StudyArm(name, "", settings: ["value": "\(value)"]) { bench in
+                    var measurements = Measurements()
+                    measurements["mean@4"] = bench.scale == .quick ? 0 : value
+                    return measurements
+                }
+            }
+        }
+        func adopted(from values: [Double]) async throws -> Double {
+            let study = Given { scale in
+                [
+                    try .tuned(scale, by: "mean@4", among: { _ in candidates("a", values) }),
+                    try .tuned(scale, by: "mean@4", like: { _ in candidates("a", values) }, among: { _ in candidates("b", [0.25, 0.5]) }),
+                ]
+            }
+            return try await run(study).record.arms[1].estimate
+        }
+        #expect(try await adopted(from: [1, 0]) == 0.25)
+        #expect(try await adopted(from: [0, 1]) == 0.5)
+    }
 }

@@ -85,10 +85,12 @@ public struct Teacher: Recipe {
     /// The problem that `read-cases` shows before the one at an index; nil to show further training problems.
     var related: (@Sendable (_ problem: Problem, _ index: Int) -> Problem)?
 
-    public init(settings: Settings) {
+    public init(settings: Settings) { self.init(settings: settings, schedule: .constant) }
+
+    init(settings: Settings, schedule: RateSchedule) {
         self.settings = settings
         plan = TrainingPlan(
-            epochs: settings.epochs, sequencesPerStep: settings.sequencesPerStep, warmUpSteps: settings.warmUpSteps,
+            epochs: settings.epochs, sequencesPerStep: settings.sequencesPerStep, warmUpSteps: settings.warmUpSteps, schedule: schedule,
             optimizer: OptimizerParameters(learningRate: settings.learningRate))
     }
 

@@ -12,17 +12,15 @@ struct DemonstrationTask: TaskFamily {
     private let demonstration: @Sendable (_ index: Int, _ key: SeedTree) -> Demonstration
 
     /// The training on `count` demonstrations, or on 16 in the quick form.
-    ///
-    /// - Parameter decays: Whether the learning rate falls along a cosine, which leaves less noise in the weights.
     static func prelude(
-        _ slug: String, count: Int, epochs: Int, decays: Bool = false,
+        _ slug: String, count: Int, epochs: Int, schedule: RateSchedule = .constant,
         demonstration: @escaping @Sendable (_ index: Int, _ key: SeedTree) -> Demonstration
     ) -> Prelude {
         let card = TaskCard(
             slug: slug, summary: "Reply as the demonstrator does.", levels: [TaskLevel(1, "all")], defaultLevels: [1],
             maximumResponseTokens: 48)
         return Prelude(
-            on: DemonstrationTask(card: card, count: count, demonstration: demonstration), levels: [],
+            levels: [], task: { DemonstrationTask(card: card, count: $0.pick(count, quick: 16), demonstration: demonstration) },
             by: { scale in
                 let settings = Teacher.Settings().with {
                     $0.source = .given
@@ -32,13 +30,7 @@ struct DemonstrationTask: TaskFamily {
                     $0.learningRate = 1e-3
                     $0.warmUpSteps = 20
                 }
-                var teacher = Teacher(settings: settings)
-                if decays {
-                    teacher.plan = TrainingPlan(
-                        epochs: settings.epochs, sequencesPerStep: settings.sequencesPerStep, warmUpSteps: settings.warmUpSteps,
-                        schedule: .cosine(warmUp: 0, floor: 0.05), optimizer: teacher.plan.optimizer)
-                }
-                return teacher
+                return Teacher(settings: settings, schedule: schedule)
             })
     }
 

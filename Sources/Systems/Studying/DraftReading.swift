@@ -13,7 +13,9 @@ enum DraftReading {
     ///
     /// The sentence alone predicts most of a natural draft, so such drafts do not teach a model to look at them. In half of the later
     /// attempts, the last draft is therefore the translation of another sentence, and is always repeated.
-    static let prelude = DemonstrationTask.prelude("draft-reading", count: 36_000, epochs: 1, decays: true) { index, key in
+    static let prelude = DemonstrationTask.prelude(
+        "draft-reading", count: 36_000, epochs: 1, schedule: .cosine(warmUp: 0, floor: 0.05)
+    ) { index, key in
         var generator = key.generator
         let level = StudyTrack.translation.levels.drawn(1, key: key("level"))
         var stream = family.problems(.train, levels: level, key: key("problems"))

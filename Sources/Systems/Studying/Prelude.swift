@@ -15,7 +15,7 @@ public struct Prelude: Sendable {
     /// The prefix of its keys in the settings of an arm.
     public static let settingsPrefix = "prelude."
 
-    private let family: any TaskFamily
+    private let family: @Sendable (StudyScale) -> any TaskFamily
     private let levels: [Int]
     private let teacher: @Sendable (StudyScale) -> Teacher
 
@@ -25,11 +25,19 @@ public struct Prelude: Sendable {
     }
 
     init(on family: any TaskFamily, levels: [Int], by teacher: @escaping @Sendable (StudyScale) -> Teacher) {
-        (self.family, self.levels, self.teacher) = (family, levels, teacher)
+        self.init(levels: levels, task: { _ in family }, by: teacher)
+    }
+
+    /// A prelude whose task depends on the scale.
+    init(levels: [Int], task: @escaping @Sendable (StudyScale) -> any TaskFamily, by teacher: @escaping @Sendable (StudyScale) -> Teacher) {
+        family = task
+        self.levels = levels
+        self.teacher = teacher
     }
 
     /// The training as an arm that measures nothing.
     func arm(_ scale: StudyScale) -> StudyArm {
+        let family = family(scale)
         let teacher = teacher(scale)
         let place = [
             "task": family.card.slug, "levels": levels.map(String.init).joined(separator: ","), "verifier": family.verifier.version,
@@ -56,6 +64,7 @@ extension StudyArm {
             try await run(try await bench.after(prelude))
         }
         arm.isShared = isShared
+        arm.adoptedTrials = adoptedTrials
         return arm
     }
 
@@ -80,12 +89,14 @@ extension StudyArm {
             let values = all.map { $0.settings[key] ?? "" }
             settings[key] = Set(values).count == 1 ? values[0] : values.joined(separator: candidateSeparator)
         }
-        return StudyArm(all[0].name, all[0].summary, budget: all[0].budget, settings: settings) { bench in
+        var arm = StudyArm(all[0].name, all[0].summary, budget: all[0].budget, settings: settings) { bench in
             let best = try await bench.best(of: trials ?? candidates, by: measurement)
             var measurements = try await all[best].run(bench)
             measurements[chosenCandidate] = Double(best)
             return measurements
         }
+        arm.adoptedTrials = try trials?(scale).map(\.settings)
+        return arm
     }
 }
 

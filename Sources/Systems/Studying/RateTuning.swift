@@ -22,20 +22,23 @@ struct RateTuning: Sendable {
 
     /// The arms at the best rate; one whose settings do not depend on the rate stays as it is.
     fileprivate func arms(
-        of card: StudyCard, _ scale: StudyScale, from makeArms: @escaping @Sendable (StudyScale, Float) throws -> [StudyArm]
+        of card: StudyCard, _ scale: StudyScale, from makeArms: (StudyScale, Float) throws -> [StudyArm]
     ) throws -> [StudyArm] {
-        @Sendable func candidates(_ name: String, _ scale: StudyScale) throws -> [StudyArm] {
-            try rates.flatMap { try makeArms(scale, $0) }.filter { $0.name == name }
+        // The runner recognises finished work by its quick form.
+        let quick = try rates.flatMap { try makeArms(.quick, $0) }
+        let scaled = scale == .quick ? quick : try rates.flatMap { try makeArms(scale, $0) }
+        @Sendable func candidates(_ name: String, _ scale: StudyScale) -> [StudyArm] {
+            (scale == .quick ? quick : scaled).filter { $0.name == name }
         }
-        func dependsOnRate(_ name: String) throws -> Bool { Set(try candidates(name, scale).map(\.settings)).count > 1 }
-        guard try dependsOnRate(baseline) else {
+        func dependsOnRate(_ name: String) -> Bool { Set(candidates(name, scale).map(\.settings)).count > 1 }
+        guard dependsOnRate(baseline) else {
             throw StudyError.badArms(study: card.slug, reason: "it tunes '\(baseline)', which is no arm with that rate among its settings")
         }
-        return try makeArms(scale, rates[0]).map { arm in
-            guard try dependsOnRate(arm.name) else { return arm }
+        return try scaled.prefix(scaled.count / rates.count).map { arm in
+            guard dependsOnRate(arm.name) else { return arm }
             return try .tuned(
-                scale, by: measurement ?? card.quantity.measurement, like: { try candidates(baseline, $0) },
-                among: { try candidates(arm.name, $0) })
+                scale, by: measurement ?? card.quantity.measurement, like: { candidates(baseline, $0) },
+                among: { candidates(arm.name, $0) })
         }
     }
 }

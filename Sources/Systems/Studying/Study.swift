@@ -63,6 +63,8 @@ public struct StudyArm: Sendable {
     public let settings: [String: String]
     /// Whether its settings fully determine its result, so that another study with the same arm need not run it again.
     var isShared = false
+    /// The settings of the trials whose choice it adopts; they are part of the cells' fingerprints, but not of the record.
+    var adoptedTrials: [[String: String]]?
 
     let run: @Sendable (StudyBench) async throws -> Measurements
 

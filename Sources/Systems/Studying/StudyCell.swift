@@ -71,6 +71,7 @@ struct CellIdentity: Codable {
     var seed: UInt64
     let draw: Int
     let weightsHash: String
+    var adoptedTrials: [[String: String]]?
     var versions: [String: String] = [:]
 
     /// SHA-256 of the whole.

@@ -48,8 +48,6 @@ public struct StudyRunner: Sendable {
         let arms = try study.arms(scale)
         let criteria = try study.allCriteria(arms)
         let base = try await policy.snapshot()
-        let model =
-            study.subject.map { StudyModel(name: $0, weightsHash: "") } ?? StudyModel(name: policy.name, weightsHash: base.weightsHash)
         let shared = SharedWork(versions: versions, clock: clock, folder: cells, evaluations: cache)
         var done: [StudyCell] = []
         for seeds in rule.seedCounts {
@@ -60,9 +58,13 @@ public struct StudyRunner: Sendable {
         }
         var record = try StudyRecord(
             study.card, isThesis: study.isThesis, criteria: criteria, arms: arms, results: StudyResults(done),
-            seeds: done.count / arms.count, scale: scale, model: model, versions: versions, command: command)
+            seeds: done.count / arms.count, scale: scale, model: model(of: study, base: base), versions: versions, command: command)
         record.maximumSeeds = rule.seedCounts.count > 1 ? rule.maximumSeeds : nil
         return record
+    }
+
+    private func model(of study: any Study, base: PolicySnapshot) -> StudyModel {
+        study.subject.map { StudyModel(name: $0, weightsHash: "") } ?? StudyModel(name: policy.name, weightsHash: base.weightsHash)
     }
 
     /// The cells of the earlier blocks, and those of the next one.
@@ -72,6 +74,7 @@ public struct StudyRunner: Sendable {
     ) async throws -> [StudyCell] {
         let total = arms.count * seeds
         let start = study.subject == nil ? base : nil
+        let weightsHash = model(of: study, base: base).weightsHash
         let work = LongWork("study \(study.card.slug)", of: total, "cells", isCountedBelow: false)
         defer { work.end() }
         // Seed by seed, so that a study that is stopped has whole comparisons.
@@ -88,7 +91,7 @@ public struct StudyRunner: Sendable {
                 work.reach(done.count)
                 let identity = CellIdentity(
                     study: arm.isShared ? "" : study.card.slug, arm: arm.isShared ? "" : arm.name, settings: arm.settings, scale: scale,
-                    seed: seed, draw: study.card.draw, weightsHash: start?.weightsHash ?? "")
+                    seed: seed, draw: study.card.draw, weightsHash: weightsHash, adoptedTrials: arm.adoptedTrials)
                 let fingerprint = try await shared.fingerprint(
                     identity, of: { try study.arms($0).first { $0.name == arm.name } }, on: policy, from: start, idle: base)
                 if var kept = try cells?.cell(fingerprint, isShared: arm.isShared) {
