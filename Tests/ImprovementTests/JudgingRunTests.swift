@@ -113,6 +113,17 @@ struct JudgingRunTests {
         #expect(await refusal { try await eval.run(environment: environment) }.contains("compares two responses"))
     }
 
+    @Test("test rows without preferences are named as the cause")
+    func untestedPreferences() async throws {
+        var request = request("judge", [])
+        request.preferences = try scratch.write(
+            "pairs.jsonl", try rows.map { try Self.line(["prompt": $0.prompt, "chosen": $0.answer, "rejected": $0.answer + "1"]) })
+        request.task.test = try scratch.write(
+            "test.jsonl", try (1...20).map { try Self.line(["prompt": "twice \($0)", "answer": "\(2 * $0)"]) })
+        let said = await refusal { _ = try await request.run(in: store, environment: environment) }
+        #expect(said.contains("gives 0 cases for the final test") && said.contains("with --test"), "\(said)")
+    }
+
     @Test("any model is evaluated as a judge, of another's samples or of the rows' answers")
     func evaluation() async throws {
         var eval = EvalRequest(model: "seedling", task: task, problems: 8, samplesPerProblem: 1)

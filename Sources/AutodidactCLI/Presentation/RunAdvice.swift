@@ -10,6 +10,10 @@ extension Advice {
 
     /// Advice after a run whose model solved none of the sealed problems; its recipe and task may be of another version's catalogue.
     static func nothingSolved(_ manifest: RunManifest) -> String {
+        if StatedSettings(manifest)?.judging?.enabled == true {
+            return "no judgement was right, so the model has probably not learned their form; give the run more --time, or take a "
+                + "stronger model"
+        }
         let level = "take easier problems (--level 1), another task or another model"
         let eval = "; 'autodidact eval' measures a model's accuracy"
         let recipe = RecipeCatalogue.known.first { $0.card.slug == manifest.recipe }
@@ -156,8 +160,10 @@ extension Advice {
 private struct StatedSettings: Decodable {
     let maximumTokens: Int?
     let evaluation: Evaluation?
+    let judging: Judging?
 
     struct Evaluation: Decodable { let problems: Int? }
+    struct Judging: Decodable { let enabled: Bool? }
 
     /// Nil if the settings cannot be decoded; resuming the run reports that error.
     init?(_ manifest: RunManifest) {

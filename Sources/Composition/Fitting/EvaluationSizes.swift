@@ -56,6 +56,8 @@ extension ComposedRun {
     /// The number of problems of a split that an evaluation reads.
     func evaluated(_ split: Split) -> Int {
         let wanted = split == .sealed ? settings.evaluation.sealedProblems : settings.evaluation.problems
+        // A judge is evaluated on its cases, once it has them.
+        if let cases = task.pendingJudging?.cases(split), cases > 0 { return min(wanted, cases) }
         return min(wanted, task.count(split, levels: settings.levels) ?? .max)
     }
 }

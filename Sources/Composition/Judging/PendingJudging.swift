@@ -37,6 +37,9 @@ final class PendingJudging: WrappingTask {
 
     var base: any TaskFamily { state.withLock { $0.task } }
 
+    /// The number of cases of a split; only training has any before `fill`, unless preferences give them.
+    func cases(_ split: Split) -> Int { state.withLock { $0.task.count(split) } }
+
     /// Changes the demand that `prepare` meets; nil leaves the responses to a run.
     func changeDemand(_ change: (inout Demand?) -> Void) {
         var demand = state.withLock { $0.demand }
@@ -85,6 +88,11 @@ final class PendingJudging: WrappingTask {
         for split in Split.allCases {
             guard let fewest = demand.counts[split]?.fewest else { continue }
             let (count, name) = (task.count(split), split == .train ? "training" : split.rawValue)
+            if count < fewest, split == .sealed, !source.settings.preferences.isEmpty {
+                throw BadInput(
+                    "'\(source.settings.preferences.shown)' gives \(counted(count, "case")) for the final test, which needs \(fewest); "
+                        + "add preferences, and with --test add them for the prompts of that file")
+            }
             if count < fewest { throw shortage(count, of: fewest, in: name, among: responses.filter { $0.problem.split == split }) }
             sizes.append("\(count) \(name)")
         }

@@ -85,4 +85,14 @@ struct TaughtTests {
         #expect(text.contains(": autodidact check '/data/my file.jsonl' --verifier \(verifier) --answer-field a.b "), "\(text)")
         #expect(text.contains(words) && !text.contains("--level"), "\(text)")
     }
+
+    @Test("a judge without a right judgement is not blamed on the verifier of the rows")
+    func nothingJudged() {
+        let file = TaskFile(path: "/data/my.jsonl", contentHash: "c0ffee", verifier: "number", answerField: "answer")
+        let manifest = RunManifest(
+            runID: "r", recipe: "spct", task: "my.jsonl", taskFile: file, model: "seedling", seed: 1,
+            settings: #"{"judging": {"enabled": true}}"#, versions: [:], createdAt: 0)
+        let text = Advice.nothingSolved(manifest)
+        #expect(text.contains("no judgement was right") && !text.contains("verifier"), "\(text)")
+    }
 }
