@@ -110,6 +110,23 @@ struct FittedRunTests {
         #expect(!plain.beginsWithPreparation)
     }
 
+    @Test("plans fewer generations if short ones could not teach the marks that take back text")
+    func marks() {
+        func generations(of recipe: any Recipe.Type, sequences: Double) -> Int {
+            let sizing = RecipeSizing(recipe, given: [:], defaults: TrainingDefaults(settings: [:], rate: 1e-3, batch: 8), isAdapted: true)
+            return sizing.generations(within: 1...5, from: sizing.smallestSize) { sequences / Double($0) }
+        }
+        #expect([500, 5_000, 50_000].map { generations(of: SPOC.self, sequences: $0) } == [1, 2, 5])
+        #expect(generations(of: GRPO.self, sequences: 500) == 5)
+    }
+
+    @Test("shrinks the problems on which a population filters, selects and distils")
+    func population() {
+        let sizing = RecipeSizing(XLand.self, given: [:], defaults: TrainingDefaults(settings: [:], rate: 1e-3, batch: 8), isAdapted: true)
+        let settings = sizing.settings(at: 0.25)
+        #expect(["proposals", "validation", "distilled"].map { settings["recipe." + $0] } == ["8", "16", "16"])
+    }
+
     @Test("names a longer limit if not even the smallest generation fits, and stores nothing")
     func tooShort() async throws {
         var request = try request("sft")

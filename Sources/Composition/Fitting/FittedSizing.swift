@@ -34,6 +34,13 @@ struct FittedSizing {
     /// The sequences of the smallest first generation.
     func fewestSequences() throws -> Double { try sizing.recipe(at: smallest).sequences(ofGeneration: 1) }
 
+    /// The most generations within a range that are long enough for the recipe, or else the fewest.
+    ///
+    /// - Parameter sequences: The sequences that each of so many generations can afford.
+    func generations(within range: ClosedRange<Int>, sequences: (Int) -> Double) -> Int {
+        sizing.generations(within: range, from: smallest, sequences: sequences)
+    }
+
     /// The settings at which each generation has about so many sequences, or fewer if the task has too few rows for that.
     func settings(forSequences sequences: Double, generations: Int) throws -> [String: String] {
         // The first two generations may differ from the others.

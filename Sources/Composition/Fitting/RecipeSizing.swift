@@ -23,13 +23,16 @@ package struct RecipeSizing: Sendable {
     private static let problemKeys = keys(
         "problems", "questions", "criticProblems", "labelledProblems", "probeProblems", "preferences", "given", "pairs", "beginnings",
         "seedProblems", "primingProblems", "mutationProblems", "pairProblems", "cases", "seeds.cases", "tasks", "answers",
-        "selectedProblems", "walks")
+        "selectedProblems", "walks", "validation", "distilled")
     private static let sequenceKey = prefix + "sequencesPerStep"
     private static let rolloutKeys = keys("problemsPerStep", "questionsPerStep", "draftsPerStep", "goalsPerStep")
     private static let replayKey = prefix + "replayedPerStep"
+    private static let proposalKey = prefix + "proposals"
     /// The fewest problems of a generation or a rollout batch, and the fewest sequences of a generation.
     private static let fewestProblems = 4, fewestSequences = 32.0
     private static let largestSize = 64.0
+    /// The planned optimiser steps that teach the marks that take back text; `spoc` learned them in 67, and looped after 11.
+    private static let stepsForMarks = 64
 
     /// - Parameters:
     ///   - given: The user's settings, by keys that begin with `recipe.`.
@@ -48,6 +51,7 @@ package struct RecipeSizing: Sendable {
             if key == Self.sequenceKey { batches[key] = min(count, max(Double(defaults.batch), (count / 8).rounded())) }
             if Self.rolloutKeys.contains(key) { batches[key] = min(count, max(Double(Self.fewestProblems), (count / 16).rounded())) }
             if key == Self.replayKey { batches[key] = (count / 16).rounded(.up) }
+            if key == Self.proposalKey { batches[key] = (count / 4).rounded(.up) }
         }
         // Adam's learning rate goes with the root of the batch size (arXiv:2205.10287).
         let shrinking = ([Self.sequenceKey] + Self.rolloutKeys).lazy.compactMap { key in
@@ -99,6 +103,18 @@ package struct RecipeSizing: Sendable {
     /// Whether the first generation only prepares the method, so that a run needs a second one.
     package var beginsWithPreparation: Bool {
         counts.keys.contains { affectedGenerations(among: 2, by: $0, at: settings(at: 1)) == [2] }
+    }
+
+    /// The most generations within a range whose first one can teach the recipe's marks, or else the fewest.
+    ///
+    /// The gate refuses a candidate that has half learned them, so each of several short generations would begin anew.
+    func generations(within range: ClosedRange<Int>, from smallest: Double, sequences: (Int) -> Double) -> Int {
+        guard type is any RetractingRecipe.Type else { return range.upperBound }
+        func steps(among generations: Int) -> Int {
+            let first = validRecipe(at: size(forSequences: sequences(generations), generation: 1, from: smallest))
+            return first?.budget(ofGeneration: 1, stepsPerEpisode: 1).optimizerSteps ?? 0
+        }
+        return range.last { steps(among: $0) >= Self.stepsForMarks } ?? range.lowerBound
     }
 
     /// The numbers of the first generations whose sequences grow with a count; none if it cannot grow alone.

@@ -146,9 +146,9 @@ struct RunFitter: Sendable {
         }
 
         let affordable = max(fewest, Int(min(Double(evaluation.generations), left / (2 * smallest + gate))))
-        let generations = isFixed ? run.settings.generations : affordable
-        let seconds = Self.plannedShare * left / Double(generations) - gate
-        var settings = try sizes.settings(forSequences: seconds / secondsPerSequence, generations: generations)
+        func sequences(among generations: Int) -> Double { (Self.plannedShare * left / Double(generations) - gate) / secondsPerSequence }
+        let generations = isFixed ? run.settings.generations : sizes.generations(within: fewest...affordable, sequences: sequences)
+        var settings = try sizes.settings(forSequences: sequences(among: generations), generations: generations)
         settings["generations"] = "\(generations)"
         environment.notify(
             "note: the time leaves room for \(isFixed ? "" : "about ")\(counted(generations, "generation")), a gate on "
