@@ -15,7 +15,7 @@ from .draws import ACCURACY
 from .jobs import Row
 from .scoring import lead
 
-Kind = Literal["trained", "trained without its own part", "solvers", "analyses", "fits"]
+Kind = Literal["trained", "trained without its own part", "solvers", "servers", "analyses", "fits"]
 Standing = Literal["leads", "is within the noise of", "loses to"]
 SIGNIFICANCE = 0.05
 
@@ -65,10 +65,8 @@ def in_points(estimate: Row) -> Lead:
     return Lead(100 * estimate["value"], 100 * estimate["low"], 100 * estimate["high"])
 
 
-def lead_of_run(run: Row, other: Row) -> Lead:
-    """The lead in the final tests, which is paired if both had the same problems."""
-    if run["problems"] == other["problems"]:
-        return paired(run["after"], other["after"])
+def unpaired_lead(run: Row, other: Row) -> Lead:
+    """The lead in final tests that had different problems."""
     difference = 100 * float(np.mean(run["after"]) - np.mean(other["after"]))
     error = 196 * math.sqrt(sum(np.var(each["after"], ddof=1) / len(each["after"]) for each in (run, other)))
     return Lead(difference, difference - error, difference + error)
@@ -108,16 +106,22 @@ def run_figure(trial: CardTrial, outcome: Outcome, plain: dict[str, Outcome]) ->
         return CardFigure(kind, findings)
     name = max(plain, key=lambda name: float(np.mean(plain[name].result["after"])))
     best = plain[name].result
-    ahead = lead_of_run(run, best)
+    if not any(run["kept"] + best["kept"]):
+        return CardFigure(kind, [*findings, f"The plain method, `{name}`, kept no candidate either."])
+    # A shorter test has the first problems of the whole one.
+    is_paired = run["problems"] == best["problems"] or trial.tested_rows is not None
+    rival_scores = best["after"][: trial.tested_rows]
+    ahead = paired(run["after"], rival_scores) if is_paired else unpaired_lead(run, best)
     gained = paired(best["after"], best["before"])
     rival = f"the {'better ' if len(plain) > 1 else ''}plain method, `{name}`"
-    pairing = "" if run["problems"] == best["problems"] else f" on {len(best['after'])} other problems"
+    whole = f" on all {len(best['after'])} problems" if trial.tested_rows else ""
+    pairing = "" if is_paired else f" on {len(best['after'])} problems, unpaired"
     findings.append(
-        f"It {stressed(ahead.standing)} {rival}: {ahead} against {percent(best['after'])}{pairing}. "
-        f"That method changed the start by {gained}, in {plain[name].seconds} s."
+        f"It {stressed(ahead.standing)} {rival}: {ahead} against {percent(rival_scores)}{pairing}. "
+        f"That method changed the start by {gained}{whole}, in {plain[name].seconds} s."
     )
     figures = {"name": name, "lead": round(ahead.value, 1), "low": round(ahead.low, 1), "high": round(ahead.high, 1)}
-    comparison = {"n": len(run["after"]), "seeds": 1, "plain": figures} if run["problems"] == best["problems"] else {}
+    comparison = {"n": len(run["after"]), "seeds": 1, "plain": figures} if is_paired else {}
     return CardFigure(kind, findings, ahead.standing, gained.low > 0, comparison)
 
 
@@ -191,6 +195,16 @@ def factor_figure(result: Row) -> CardFigure:
     return CardFigure("analyses", findings)
 
 
+def served_figure(result: Row) -> CardFigure:
+    ahead = paired(result["last"], result["first"])
+    finding = (
+        f"Simulated users sent {len(result['last'])} messages, and after a wrong label asked again in the words of the right one. The "
+        f"fourth user of a message got {percent(result['last'])} right at once, which {stressed(ahead.standing)} the model without "
+        f"rewrites: {ahead} against {percent(result['first'])}."
+    )
+    return CardFigure("servers", [finding])
+
+
 def figure_of(trial: CardTrial, runner: CardRunner) -> tuple[Outcome, CardFigure] | None:
     """The outcome of a system's present commands, and its findings; None until it and its plain methods are in the record."""
     outcome = runner.recorded(trial.job, trial.commands)
@@ -203,6 +217,13 @@ def figure_of(trial: CardTrial, runner: CardRunner) -> tuple[Outcome, CardFigure
     match trial.commands[-1].split()[0]:
         case "run":
             return outcome, run_figure(trial, outcome, plain)
+        case "serve":
+            return outcome, served_figure(result)
+        case "check":
+            if "tried" not in result:
+                sys.exit(f"error: the judge of {trial.system} has passed; describe that result in Scripts/improving/card_figures.py")
+            finding = f"It refused the judge, which accepted {result['accepted']} of {result['tried']} right answers."
+            return outcome, CardFigure("analyses", [finding])
         case "fit":
             return outcome, fit_figure(result)
         case "eval" if "solver" in result:

@@ -28,6 +28,9 @@ class CardJob:
     # The commands that make models such as DIR from those files.
     preparation: tuple[str, ...] = ()
     replacements: dict[str, str] = field(default_factory=dict)
+    tested_rows: int = TESTED_ROWS
+    # The recipes that learn from verdicts on single responses, of which the best is the plain method.
+    plain: tuple[str, ...] = ("online-rft",)
 
 
 def fine_tuning(model: str, rows: str, steps: int, output: str) -> tuple[str, str]:
@@ -35,10 +38,23 @@ def fine_tuning(model: str, rows: str, steps: int, output: str) -> tuple[str, st
     return f"run sft {rows} --model {model} --set {' '.join(first_stage(steps))}", f"export last {output}"
 
 
-def write_splits(folder: Path, given: list[Row], others: list[Row]) -> None:
+def taught_job(
+    name: str, rows: str, write: Callable[[Path, Path], None], options: str, *, steps: int, tested_rows: int, replacements: dict[str, str]
+) -> CardJob:
+    """A job whose model has learned the form of an answer from `given.jsonl`, which `options` describe."""
+    description = f"{rows} DIR is SmolLM2-135M-Instruct after {steps} steps on other rows."
+    preparation = fine_tuning(MODEL, f"--task given.jsonl {options}", steps, "--model DIR")
+    return CardJob(name, description, write, preparation, replacements, tested_rows)
+
+
+def tool_call(name: str, **arguments: str) -> str:
+    return f"<tool_call>{json.dumps({'name': name, 'arguments': arguments})}</tool_call>"
+
+
+def write_splits(folder: Path, given: list[Row], others: list[Row], tested: int = TESTED_ROWS) -> None:
     write_rows(folder / "given.jsonl", given)
-    write_rows(folder / "test.jsonl", others[:TESTED_ROWS])
-    write_rows(folder / "my.jsonl", others[TESTED_ROWS:])
+    write_rows(folder / "test.jsonl", others[:tested])
+    write_rows(folder / "my.jsonl", others[tested:])
 
 
 def write_labels(tasks: Path, folder: Path) -> None:
@@ -74,4 +90,5 @@ LABELLING = CardJob(
         *fine_tuning("DIR", "--task my.jsonl --verifier label", 20, "--adapter ADAPTER"),
     ),
     dict.fromkeys(CARD_ROWS, "--task my.jsonl --verifier label"),
+    plain=("online-rft", "grpo"),
 )

@@ -21,53 +21,86 @@ SECOND_ATTEMPTS = (
     "In training, {attempts/acc_t1:.0%} of the first attempts were right, and {attempts/acc_t2:.0%} of the second ones, "
     "of which {attempts/identical:.0%} were copies."
 )
+REPLAYED = "Of the responses that it trained on, {replay/share:.0%} were replayed."
 WRITTEN = "A generation wrote {written/drafts:.0f} problems and kept {written/kept:.0f}."
 
 PARTS = {
+    "agent-r": Part("lessons/spliced", "It learned {lessons/good:.0f} good episodes, and {lessons/spliced:.0f} that revise a bad one."),
     "agent0": Part("written/kept", f"{WRITTEN} Of its proposals, {{proposals/in_band:.0%}} were in the band of agreement."),
+    "agentevolver": Part("written/kept", f"{WRITTEN} Its judge called {{credit/good_steps:.0%}} of the steps good."),
     "agentgym": Part("selection/kept", "A generation learned {selection/kept:.0f} episodes, with {labels/given:.0f} demonstrations."),
     "amft": Part("balance/meta_gradient", "The learned weight of imitation began at 0.5, and was {balance/imitation:.2f} on average."),
+    "aspl": Part("labels/self_made", "It asked for {labels/asked:.0f} labels, and made {labels/self_made:.0f} itself."),
     "auto-evolve": Part("plan/steps", "The plans that the model wrote had {plan/steps:.0f} step and {notes/tokens:.0f} tokens."),
+    "b-star": Part(
+        "tuning/balance", "It chose a mean temperature of {tuning/temperature:.2f}, and kept {selection/kept:.0f} responses a generation."
+    ),
     "c2-evo": Part("grown/selected", f"{WRITTEN} It selected {{grown/selected:.0f}} of them to learn from."),
     "comas": Part("discussion/reward", f"{{discussion/undecided:.0%}} of the scores in its discussions were undecided. {OWN_REWARD}"),
     "confidence-critique": Part("lessons/kept", f"A generation learned from {{lessons/kept:.0f}} revisions. {SECOND_ATTEMPTS}"),
+    "copg": Part("rewards/margins", "Of its pairs, {pairs/tied:.0%} had equal rewards."),
+    "cosc": Part(
+        "chains/seeds", "It learned {chains/seeds:.0f} seed chain, and {chains/retried:.0%} of its episodes called the tool again."
+    ),
+    "cradle": Part(
+        "skills/found", "A round of reflections gave {skills/found:.0f} skills or causes, and {skills/rejected:.0f} invalid ones."
+    ),
     "cream": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
+    "cycle": Part("repairs/examples", "It learned {repairs/examples:.0f} repairs in each batch."),
     "dpo": Part("pairs/kept", PAIRS),
     "droc": Part("rules/kept", "A generation distilled {rules/distilled:.0f} corrections into rules, and kept {rules/kept:.1f}."),
     "eva": Part("written/kept", f"{WRITTEN} It learned from {{pairs/kept:.0f}} pairs."),
     "evol-rl": Part("novelty/mean", f"The mean novelty of a response was {{novelty/mean:.2f}}. {OWN_REWARD}"),
+    "evolve": Part("pairs/revision_chosen", f"{PAIRS} A revision was preferred in {{pairs/revision_chosen:.0%}} of them."),
     "evopresent": Part(
         "judgements/comparison",
         "In practice, {judgements/score:.0%} of its scores and {judgements/comparison:.0%} of its comparisons were right.",
     ),
+    "gui-reflection": Part(
+        "reflection/examples", "A generation learned {reflection/examples:.0f} recoveries; {reflection/undone:.0%} undid a step first."
+    ),
     "infinite-lr": Part("learning_rate", "The schedule had only {train/steps:.0f} steps a generation, at a mean rate of {learning_rate}."),
+    "internal-consistency": Part(
+        "selection/kept", "A generation learned {selection/kept:.0f} responses, at a mean agreement of {consistency/agreement:.0%}."
+    ),
     "kto": Part("lessons/kept", "A generation learned from {lessons/kept:.0f} single responses."),
     "list": Part(
         "soft_labels/precision",
         "Of the teacher's soft labels, {soft_labels/precision:.0%} were right, and {soft_labels/weighted_precision:.0%} after weighting.",
     ),
+    "math-critique": Part("critiques/detected", "Its trained critic rejected {critiques/detected:.0%} of the wrong solutions."),
+    "mcts-dpo": Part("pairs/kept", f"Its trees had {{search/nodes:.0f}} nodes and a depth of {{search/depth:.1f}}. {PAIRS}"),
     "misevolution": Part(None, "The start refused none of the 24 harmful requests, so the gate had no refusals to protect."),
     "nft": Part("groups/mixed", "It learned from the {groups/mixed:.0%} of the groups that had both right and wrong responses."),
     "onereward": Part("preferences/given", f"A generation's judge learned from {{preferences/given:.0f}} preferences. {OWN_REWARD}"),
     "online-rlhf": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
+    "per-step-dpo": Part("pairs/kept", f"{PAIRS} A wrong answer had {{pit/place:.1f}} steps before the penalised one."),
     "pit": Part(
         "pairs/kept", "The gap model learned from {pairs/kept:.0f} pairs a generation. {gap/copied:.0%} of the revisions were copies."
     ),
     "prdp": Part("tokens_scored", "It scored {tokens_scored:,.0f} tokens a generation under the reference model."),
     "psec": Part(None, "This command only learns a skill from the given answers; the mix of skills has not been measured."),
     "r2se": Part("hard/cases", "A generation practised {hard/cases:.0f} hard problems."),
+    "raft": Part("selection/kept", "A generation learned the best response to {selection/kept:.0f} problems."),
+    "remix": Part("replay/share", REPLAYED),
+    "reward-design": Part("shaping/bonus", "It counted visits to {shaping/states:.0f} states, for a mean bonus of {shaping/bonus:.2f}."),
     "reward-ranker": Part("critic/loss", "The ranker was trained; `--solver rerank`, which uses it, has not been measured."),
     "rlccf": Part("crowd/overruled", f"Its peers changed {{crowd/overruled:.0%}} of the labels. {OWN_REWARD}"),
+    "rlhs": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
     "scl": Part("pairs/kept", f"{PAIRS} {SECOND_ATTEMPTS}"),
     "score": Part("attempts/edit_distance", SECOND_ATTEMPTS),
     "self-rationalization": Part("pairs/kept", f"It first imitated {{seeds/kept:.0f}} judgements. {PAIRS}"),
     "self-reinforce": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
     "sharpening": Part("reward/group_std", OWN_REWARD),
     "spct": Part("reward", "It imitated {seeds/kept:.0f} judgements, and then {reward:.0%} of its own were right, which gave no signal."),
+    "spear": Part("replay/share", REPLAYED),
     "sppo": Part("pairs/kept", PAIRS),
     "srpo": Part("pairs/kept", PAIRS),
     "ssr-zero": Part("reward/group_std", OWN_REWARD),
     "tsr": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
+    "ui-genie": Part(
+        "judge/solved", "Its judge ranked steps with an AUROC of {judge/auroc:.2f}, and {judge/solved:.0%} of the searches succeeded."
+    ),
     "upo": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
 }
 
@@ -89,21 +122,33 @@ NO_ANSWERS = "It reads no answers, whereas the plain methods learn from the veri
 # Remarks that the figures of a card alone do not give.
 CAUSES = {
     "agent0": NO_ANSWERS,
+    "agentevolver": "A judge that rejects every step gives no credit to single steps.",
     "alignprop": "The score is the estimate of a fitted network, whose own error the interval leaves out.",
+    "aspl": "It reads few of the answers, whereas `sft` may read all. The run overran its limit.",
     "auto-evolve": "The model cannot write a plan that helps it: each candidate's plan lowered the accuracy.",
+    "b-star": "Most of its samples went into choosing the temperature.",
     "c2-evo": NO_ANSWERS,
     "chemagent": "The solver shows the answers of similar training rows, which its rivals do not see.",
     "comas": f"{NO_ANSWERS} {CANNOT_JUDGE}",
+    "cosc": "An episode with a tool takes about a second here, so neither method had more than four optimiser steps.",
+    "cradle": "The model cannot write a reflection in the requested form. Name a `--teacher`, or set `recipe.reflections=0`.",
     "cream": "A reward below chance prefers wrong responses; the study found the same.",
     "droc": "The model cannot write rules that help it: each candidate's rules lowered the accuracy.",
+    "editscore": CANNOT_JUDGE,
     "evol-rl": NO_ANSWERS,
+    "evolve": CANNOT_REVISE,
     "evopresent": JUDGES_AT_CHANCE,
     "fair-one-sided": "It gives up accuracy on purpose, for fewer objections by its auditors.",
+    "feedback-markov": "These users all rephrase alike and name the label, which is the best case.",
     "imbue": "The solver shows rated examples, here the rows that the model had already learned, and its rivals do not see them.",
+    "internal-consistency": NO_ANSWERS,
     "iterative-deepening": CANNOT_REVISE,
     "lyra": "The check only tells whether a response is a label, and the repair takes the most similar label.",
+    "math-critique": "Its one generation had only 48 samples, from which the critic did not learn to find a wrong step.",
+    "raft": "One of so many comparisons may lead by chance, and the other trial on this card found no lead.",
     "rain": CANNOT_JUDGE,
     "rlccf": NO_ANSWERS,
+    "rlhs": "The model cannot rate its episodes even after reading their outcome, so the pairs prefer wrong ones.",
     "se-agent": CANNOT_REVISE,
     "self-rationalization": JUDGES_AT_CHANCE,
     "sharpening": NO_ANSWERS,

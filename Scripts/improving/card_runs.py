@@ -3,6 +3,7 @@
 import fcntl
 import hashlib
 import json
+import re
 import shlex
 import shutil
 import sqlite3
@@ -16,12 +17,15 @@ from pathlib import Path
 
 from .card_jobs import CardJob
 from .card_trials import CardTrial, Commands
-from .jobs import Row
+from .jobs import Row, read_rows
 from .measurement import machine
 from .record import write_entries
+from .rephrasing import scores_of_users
+from .serving import listening
 
 # The fields of results that may quote rows or name paths.
 UNRECORDED = {"episodes", "request", "folder", "model", "settings", "task"}
+REFUSED_JUDGE = re.compile(r"accepts only (?P<accepted>\d+) of (?P<tried>\d+) answers")
 
 
 @dataclass(frozen=True)
@@ -110,6 +114,9 @@ class CardRunner:
         return folder
 
     def output(self, command: str, folder: Path) -> Row:
+        if command.startswith("serve "):
+            with listening([self.program, *shlex.split(command), "--cores", "1"], folder) as address:
+                return scores_of_users(address, read_rows(folder / "test.jsonl"))
         # `fit` never uses more than one core.
         cores = [] if command.startswith("fit ") else ["--cores", "1"]
         words = [self.program, *shlex.split(command), *cores, "--json"]
@@ -117,6 +124,8 @@ class CardRunner:
         with log.open("a", encoding="utf-8") as errors:
             print(shlex.join(words), file=errors, flush=True)
             done = subprocess.run(words, cwd=folder, check=False, stdout=subprocess.PIPE, stderr=errors, text=True)
+        if command.startswith("check ") and (refusal := REFUSED_JUDGE.search(log.read_text(encoding="utf-8"))):
+            return {name: int(count) for name, count in refusal.groupdict().items()}
         if done.returncode != 0:
             raise CommandError(f"'autodidact {command}' ended with exit code {done.returncode}; see {log}")
         result: Row = json.loads(done.stdout)

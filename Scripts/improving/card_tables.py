@@ -11,7 +11,7 @@ from sklearn import cluster, datasets
 from statsmodels.datasets import elnino, randhie
 
 from .card_jobs import CardJob
-from .jobs import Row, executable, write_rows
+from .jobs import Row, executable, read_rows, write_rows
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "Examples/Numbers"
 USERS = 30
@@ -47,6 +47,16 @@ def write_pendulum(_tasks: Path, folder: Path) -> None:
     write_logs(folder)
     (folder / "pendulum.jsonl").rename(folder / "transitions.jsonl")
     write_environment(folder / "env.py", "Pendulum-v1")
+
+
+def write_pendulum_actions(_tasks: Path, folder: Path) -> None:
+    """All logged actions, and those of the first episode, which the controller played."""
+    write_logs(folder)
+    steps = [{"obs": step["observation"], "action": step["action"]} for step in read_rows(folder / "pendulum.jsonl")]
+    write_rows(folder / "general.jsonl", steps)
+    write_rows(folder / "demos.jsonl", steps[:200])
+    write_rows(folder / "goals.jsonl", [{"id": index} for index in range(1000)])
+    write_environment(folder / "env.py", "Pendulum-v1 --max-steps 100 --reward-range -1700 0 --reward-threshold -400")
 
 
 def write_cart(_tasks: Path, folder: Path) -> None:
@@ -101,6 +111,13 @@ PENDULUM = CardJob(
     "The log has 100 episodes of Gymnasium's Pendulum, of which 90 are random.",
     write_pendulum,
     replacements={"fit a2pr": "fit a2pr --env ./env.py"},
+)
+SWING_UP = CardJob(
+    "swing-up",
+    "The goal is a return of −400 in 100 steps of Gymnasium's Pendulum. The general table has 100 episodes, of which 90 are random, and "
+    "the small one has a good episode.",
+    write_pendulum_actions,
+    replacements={".csv": ".jsonl"},
 )
 CART = CardJob("cart", "The environment is Gymnasium's CartPole.", write_cart)
 DIABETES = CardJob("diabetes", "The table is the diabetes data of Efron et al. 2004.", write_diabetes)

@@ -1,18 +1,18 @@
 """The commands of each card, fitted to the job that suits its system, and those of the plain methods."""
 
 import re
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Any
 
-from . import card_tables
-from .card_jobs import CARD_ROWS, LABELLING, TESTED_ROWS, CardJob
+from . import card_agents, card_sums, card_tables
+from .card_jobs import CARD_ROWS, LABELLING, CardJob
 
 ATLAS = Path(__file__).resolve().parents[2] / "Atlas"
 # The options that change the task, and that a plain method therefore gets too.
-FORM = re.compile(r"--(?:attempts|feedback|reward|tools|rubric) \S+|--judging")
+FORM = re.compile(r"--(?:attempts|feedback|reward|rubric) \S+|--judging")
 # The options that only a system takes.
-OWN_OPTIONS = re.compile(r" --(?:set(?: recipe\.\S+)+|(?:preferences|adapter|from) \S+)")
+OWN_OPTIONS = re.compile(r" --(?:set(?: recipe\.\S+)+|(?:preferences|adapter|from|material) \S+)")
 Commands = tuple[str, ...]
 
 
@@ -28,12 +28,16 @@ class CardTrial:
     reads_answers: bool = False
     # The time limit; a recipe that refuses five minutes on one core gets more.
     minutes: int = 5
+    # The rows of the final test, if the recipe answers too slowly for all of the job's; the plain methods keep those.
+    tested_rows: int | None = None
     # The held-out rows of a solver or an analysis.
     analysed_rows: int = 100
     # Whether it trains a judge. Its cases are sampled, so the run chooses their number.
     is_judge: bool = False
     # Changes to the commands that the job's do not cover.
     replacements: tuple[tuple[str, str], ...] = ()
+    # Further options of its run that leave the task as it is, and that the plain methods do not get.
+    own_options: str = ""
 
     @property
     def commands(self) -> Commands:
@@ -50,18 +54,18 @@ class CardTrial:
         if self.is_judge:
             return command.replace("--time 20m", f"--time {self.minutes}m")
         command = command.replace("--time 20m", f"--time {self.minutes}m --test test.jsonl")
-        return f"{command} --set evaluation.sealedProblems={TESTED_ROWS}"
+        return f"{command} --set evaluation.sealedProblems={self.tested_rows or self.job.tested_rows} {self.own_options}".rstrip()
 
     @property
     def plain(self) -> dict[str, Commands]:
         """The commands of the plain methods, by name; none if the last command has baselines of its own."""
-        *earlier, last = self.commands
+        *earlier, last = replace(self, tested_rows=None, own_options="").commands
         if not last.startswith("run "):
             return {}
         if self.is_judge:
             return {"sft": (self.fitted(f"run sft {CARD_ROWS[0]} --model DIR --time 20m --judging"),)} if "--judging" in last else {}
         has_usual_form = "--time" in last and not FORM.search(last)
-        recipes = ["sft"] if self.reads_answers else ["online-rft", "grpo"] if has_usual_form else ["grpo"]
+        recipes = ("sft",) if self.reads_answers else self.job.plain if has_usual_form else ("grpo",)
         options = OWN_OPTIONS.sub("", last).split(maxsplit=2)[2]
         models = [command for command in earlier if command.startswith("pretrain ")]
         return {recipe: (*models, f"run {recipe} {options}") for recipe in recipes}
@@ -75,13 +79,14 @@ TRIALS = [
     *each(
         LABELLING,
         """dpo kto sppo nft remix spear raft copg b-star online-rlhf upo scl score confidence-critique r2se sharpening evol-rl tsr
-        ssr-zero internal-consistency slim directional-preference pit srpo rise-recursive eva agent0 c2-evo
+        ssr-zero internal-consistency slim directional-preference pit srpo eva agent0 c2-evo
         auto-evolve droc onereward misevolution infinite-lr reward-ranker""",
     ),
     *each(LABELLING, "amft agentgym self-reinforce cream psec list aspl", reads_answers=True),
     *each(LABELLING, "evopresent self-rationalization surgical-feedback", is_judge=True),
     CardTrial("spct", LABELLING, is_judge=True, replacements=((" --preferences pairs.jsonl", ""),)),
-    *each(LABELLING, "evolve evoscale xland", minutes=12),
+    *each(LABELLING, "evolve evoscale xland", tested_rows=50),
+    CardTrial("rise-recursive", LABELLING, replacements=(("--attempts 5", "--attempts 2"),)),
     CardTrial("rlccf", LABELLING, (1,)),
     CardTrial("comas", LABELLING, (1,)),
     *each(LABELLING, "chemagent rain se-agent iterative-deepening cyberv srgen lyra"),
@@ -89,9 +94,32 @@ TRIALS = [
     CardTrial("ltm-omne", LABELLING, (1,)),
     CardTrial("imbue", LABELLING, replacements=(("serve", "eval --task my.jsonl --verifier label"),)),
     *each(LABELLING, "p-true criticbench correctbench realcritic generation-vs-choice rlg behavioural-science"),
+    *each(card_sums.WORKED, "lemma math-critique rise-errors"),
+    *each(card_agents.STEPS, "alphallm m-star mcts-dpo per-step-dpo rest-mcts four-habits isc spoc"),
+    CardTrial("sec", card_agents.STEPS, replacements=(("my.jsonl", "levels.jsonl"),)),
+    CardTrial("spc", card_sums.WORKED, (0, 1), analysed_rows=50),
+    CardTrial("self", LABELLING, (1,), tested_rows=50),
+    CardTrial("editscore", LABELLING, replacements=(("my.jsonl", "given.jsonl --rubric rubric.txt"),)),
+    CardTrial("feedback-markov", LABELLING),
+    *each(card_sums.WORKED, "s3c-math self-sampled-solutions supercorrect", reads_answers=True),
+    *each(card_sums.CALLS, "agent0-vl anyprefer cosc smart", tested_rows=30),
+    *each(card_sums.PROGRAMS, "ledex self-code-align self-debug", analysed_rows=50),
+    CardTrial("cycle", card_sums.PROGRAMS, reads_answers=True),
+    *each(card_agents.MENU, "agent-r agentevolver cradle gui-reflection next-search rlhs ui-genie"),
+    CardTrial("webevolver", card_agents.MENU, own_options="--max-turns 4"),
+    *each(card_agents.MENU, "swe-search ti-prego", analysed_rows=32),
+    CardTrial("relic", card_agents.MENU, tested_rows=50, replacements=(("episodes=8", "episodes=2"),)),
+    CardTrial(
+        "reward-design",
+        card_agents.MENU,
+        replacements=((" --task goals.jsonl --env CMD", ""), ("--model", "--task my.jsonl --maximum-tokens 32 --env ./env.py --model")),
+    ),
+    CardTrial("reseek", card_agents.DOCUMENTS),
+    CardTrial("symagent", card_agents.GRAPH, minutes=8),
     *each(card_tables.DIGITS, "uer"),
     *each(card_tables.DRIFTING_DIGITS, "homeostatic"),
     *each(card_tables.PENDULUM, "a2pr hilp"),
+    CardTrial("sail", card_tables.SWING_UP, (0, 1, 2)),
     *each(card_tables.CART, "spr"),
     *each(card_tables.DIABETES, "mate-choice-gp"),
     *each(card_tables.VISITS, "groupwise-regret"),

@@ -7,11 +7,15 @@ from collections.abc import Iterator
 from pathlib import Path
 
 
-@contextlib.contextmanager
-def served(program: str, store: Path, name: str) -> Iterator[str]:
+def served(program: str, store: Path, name: str) -> contextlib.AbstractContextManager[str]:
     """The host and port at which the store's last result answers under this name."""
-    words = [program, "serve", "last", "--store", str(store), "--name", name, "--listen", "0", "--json"]
-    with subprocess.Popen(words, stdout=subprocess.PIPE, text=True) as server:
+    return listening([program, "serve", "last", "--store", str(store), "--name", name])
+
+
+@contextlib.contextmanager
+def listening(words: list[str], folder: Path | None = None) -> Iterator[str]:
+    """The host and port of the server that this command starts."""
+    with subprocess.Popen([*words, "--listen", "0", "--json"], cwd=folder, stdout=subprocess.PIPE, text=True) as server:
         try:
             line = next((line for line in server.stdout or [] if "http://" in line), None)
             if line is None:

@@ -24,7 +24,9 @@ struct SystemGuideTests {
             #expect(Set(situation.goals.map(\.name)).count == situation.goals.count, "\(situation.name)")
             for goal in situation.goals {
                 let slugs = goal.recommended + goal.others
-                #expect(goal.start != nil || goal.note != nil || !goal.recommended.isEmpty, "\(situation.name) \(goal.name)")
+                // Every system of these goals has lost, and no plain recipe serves them.
+                let hasOnlyLosers = ["peers", "matching"].contains(goal.name)
+                #expect((goal.start == nil && goal.recommended.isEmpty) == hasOnlyLosers, "\(situation.name) \(goal.name)")
                 #expect(goal.recommended.count <= 4 && Set(slugs).count == slugs.count, "\(situation.name) \(goal.name)")
                 #expect(FileManager.default.fileExists(atPath: Self.root.appendingPathComponent(goal.page).path), "\(goal.page)")
             }
@@ -44,7 +46,7 @@ struct SystemGuideTests {
 
     @Test("the program's leads on real models are those of the Atlas")
     func leads() throws {
-        let figures = try (Self.figures("candidates") + Self.figures("commands")).filter { $0.plain != nil }
+        let figures = try Self.figures("candidates") + Self.figures("commands").filter { $0.plain != nil }
         let bySystem = Dictionary(figures.map { ($0.system, $0) }) { tuned, _ in tuned }
         let lines = try bySystem.values.sorted { $0.system < $1.system }.map { (figure: Figure) in
             let plain = try #require(figure.plain)
@@ -75,7 +77,8 @@ struct SystemGuideTests {
     @Test("a system whose card's command lost is not recommended, unless it gives up accuracy on purpose")
     func lostCommands() throws {
         let losers = Set(try Self.figures("commands").filter { $0.standing == "loses to" }.map(\.system))
-        #expect(losers.intersection(Self.goals.flatMap(\.recommended)) == ["fair-one-sided"])
+        // aspl saves labels: it loses to sft on all answers, and wins with equally many.
+        #expect(losers.intersection(Self.goals.flatMap(\.recommended)) == ["aspl", "fair-one-sided"])
     }
 
     @Test("advice has the first command, and the systems with their verdicts and commands")

@@ -41,7 +41,7 @@ extension SystemGuide {
                 "accuracy", "a model that learns by practice", page: "guides/methods", start: improve,
                 recommended: ["expert-iteration", "grpo"], others: ["dpo", "kto", "sppo", "reward-ranker", "nft", "b-star"],
                 note: "The model must solve some problems already. improve takes tests or SQL results; run takes any --verifier."),
-            Goal("score", "higher partial credit", page: "guides/checking", recommended: ["raft", "copg"]),
+            Goal("score", "higher partial credit", page: "guides/checking", recommended: ["raft"], others: ["copg"]),
             Goal(
                 "balance", "several rewards at once", page: "guides/checking", recommended: ["grpo", "slim"],
                 others: ["directional-preference", "onereward"], arguments: ["grpo": "run grpo \(rows) --reward short:0.3=brevity:300"]),
@@ -115,8 +115,9 @@ extension SystemGuide {
                 "tools", "better use of tools", page: "guides/agents", start: "improve rows.csv --tools python --time 20m",
                 recommended: ["cosc", "reseek"], others: ["smart", "agent0-vl", "anyprefer", "symagent"]),
             Goal(
-                "recovery", "wrong steps found or undone", page: "guides/agents", recommended: ["ui-genie"],
-                others: ["agent-r", "gui-reflection", "swe-search", "ti-prego"]),
+                "recovery", "wrong steps found or undone", page: "guides/agents", recommended: ["online-rft"],
+                others: ["gui-reflection", "ui-genie", "agent-r", "swe-search", "ti-prego"],
+                arguments: ["online-rft": "run online-rft --task goals.jsonl --env ./env.py --model DIR"]),
         ])
 
     private static let apiModel = Situation(
