@@ -116,8 +116,10 @@ struct JudgingRunTests {
     @Test("test rows without preferences are named as the cause")
     func untestedPreferences() async throws {
         var request = request("judge", [])
+        let sums = (0..<160).map { (prompt: "\($0)+7+3", answer: "\($0 + 10)") }
+        request.task.name = try scratch.write("rows.jsonl", try sums.map { try Self.line(["prompt": $0.prompt, "answer": $0.answer]) })
         request.preferences = try scratch.write(
-            "pairs.jsonl", try rows.map { try Self.line(["prompt": $0.prompt, "chosen": $0.answer, "rejected": $0.answer + "1"]) })
+            "pairs.jsonl", try sums.map { try Self.line(["prompt": $0.prompt, "chosen": $0.answer, "rejected": $0.answer + "1"]) })
         request.task.test = try scratch.write(
             "test.jsonl", try (1...20).map { try Self.line(["prompt": "twice \($0)", "answer": "\(2 * $0)"]) })
         let said = await refusal { _ = try await request.run(in: store, environment: environment) }
