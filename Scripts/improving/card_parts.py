@@ -56,6 +56,7 @@ PARTS = {
         "judgements/comparison",
         "In practice, {judgements/score:.0%} of its scores and {judgements/comparison:.0%} of its comparisons were right.",
     ),
+    "four-habits": Part("habits/traces", "After {habits/traces:.0f} traces, a response had {habits/verification:.1f} checks."),
     "gui-reflection": Part(
         "reflection/examples", "A generation learned {reflection/examples:.0f} recoveries; {reflection/undone:.0%} undid a step first."
     ),
@@ -94,6 +95,7 @@ PARTS = {
     "sharpening": Part("reward/group_std", OWN_REWARD),
     "spct": Part("reward", "It imitated {seeds/kept:.0f} judgements, and then {reward:.0%} of its own were right, which gave no signal."),
     "spear": Part("replay/share", REPLAYED),
+    "spoc": Part("verdicts/pairs", "After {verdicts/pairs:.0f} repairs, {verdicts/true:.0%} of its own verdicts were true."),
     "sppo": Part("pairs/kept", PAIRS),
     "srpo": Part("pairs/kept", PAIRS),
     "ssr-zero": Part("reward/group_std", OWN_REWARD),
@@ -112,6 +114,7 @@ MAIN_FIGURES = {
     "p-true": ("confidence", "AUROC", "AUROC of each confidence"),
     "realcritic": ("own drafts, 3 attempts", "against a vote", "Leads over a vote at equal tokens"),
     "rlg": ("greedy", "against w = 1", "Leads of greedy responses over those at w = 1"),
+    "ti-prego": ("marks", "AUROC", "AUROC of the surprise"),
 }
 
 CANNOT_JUDGE = "The model cannot judge its own answers to these rows ([criticbench](criticbench.md), [p-true](p-true.md))."
@@ -152,6 +155,7 @@ CAUSES = {
     "se-agent": CANNOT_REVISE,
     "self-rationalization": JUDGES_AT_CHANCE,
     "sharpening": NO_ANSWERS,
+    "spoc": "Give it more time: on a similar job it looped after 11 steps, and gained 18 points [8, 28] after 67 (85 held-out rows).",
     "srpo": "The run overran its limit: the final test, which was fixed at 250 problems, took six minutes.",
     "ssr-zero": NO_ANSWERS,
     "tsr": NO_ANSWERS,
