@@ -86,6 +86,7 @@ def write_facts(tasks: Path, folder: Path, *, has_graph: bool) -> None:
     facts = list(state_facts(tasks))
     draw.shuffle(facts)
     questions = read_rows(tasks / JOBS["geography"].train)
+    templates = {relation: wordings(questions, relation) for relation in RELATIONS}
     graph = [fact for index, fact in enumerate(facts) if has_graph and index % 5]
     (folder / "docs").mkdir()
     for index, fact in enumerate(facts):
@@ -94,7 +95,7 @@ def write_facts(tasks: Path, folder: Path, *, has_graph: bool) -> None:
         write_rows(folder / "facts.csv", graph)
 
     def question(fact: Row) -> Row:
-        return {"prompt": draw.choice(wordings(questions, fact["relation"])).format(fact["subject"]), "answer": fact["object"]}
+        return {"prompt": draw.choice(templates[fact["relation"]]).format(fact["subject"]), "answer": fact["object"]}
 
     def recorded(fact: Row) -> Row:
         calls = [tool_call("neighbors", entity=fact["subject"], relation=fact["relation"])] if has_graph else []

@@ -9,7 +9,7 @@ from . import card_agents, card_sums, card_tables
 from .card_jobs import CARD_ROWS, LABELLING, CardJob
 
 ATLAS = Path(__file__).resolve().parents[2] / "Atlas"
-# The options that change the task, and that a plain method therefore gets too.
+# The options that change the form of the task, so that `grpo` replaces the plain recipes of the job.
 FORM = re.compile(r"--(?:attempts|feedback|reward|rubric) \S+|--judging")
 # The options that only a system takes.
 OWN_OPTIONS = re.compile(r" --(?:set(?: recipe\.\S+)+|(?:preferences|adapter|from|material) \S+)")
