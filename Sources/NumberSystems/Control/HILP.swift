@@ -194,12 +194,12 @@ struct HILPStudy: NumberSystem {
                 "The embedding has 8 dimensions and no layer normalisation. The policy is deterministic, its discount is 0.9, and its "
                     + "rewards are in units of the mean move.",
                 "The learners made for goals get as many updates as the embedding and the policy of HILP together.",
-            ], seeds: 6,
+            ], seeds: 6, draw: 1, pilot: StudyPilot(.partly, shows: 0.036),
             baselineTuning:
                 "On one pilot seed, HILP, goal IQL and raw directions tried β = 3 and 10; HILP and both learners for goals tried "
                 + "the learning rates 1e-3 and 3e-3. Goal IQL also tried the discount 0.9, and cloning 0.9 and 0.8, which draw nearer "
                 + "goals. Each follows its best."
-        ).comparing("hilp", with: "goal cloning", "goal iql")
+        ).comparing("hilp", with: "goal cloning", "goal iql").addingSeeds(upTo: 12)
     }
 
     var criteria: [StudyCriterion] {

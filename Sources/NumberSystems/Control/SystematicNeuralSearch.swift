@@ -152,10 +152,10 @@ struct SystematicNeuralSearchStudy: NumberSystem {
                 "A maze has 9 × 9 squares and one way between opposite corners. After the first attempt that way is closed and another is "
                     + "opened; the agent starts again with its memory.",
                 "'\(Self.effort)' is the mean over both attempts; a failed one counts as 1.",
-            ], seeds: 10,
+            ], seeds: 10, draw: 1, pilot: StudyPilot(.partly, shows: 0.094),
             baselineTuning: "On 20 pilot mazes, the random walk held its direction for 1 to 32 steps, and the search tried suppressions "
                 + "of 3 to 100, without fatigue and with fatigues of 0.1 to 1. Each uses its best; the exact table uses those of SNS."
-        ).comparing("SNS", with: "random walk", "fixed graph")
+        ).comparing("SNS", with: "random walk", "fixed graph").addingSeeds(upTo: 80)
     }
 
     var criteria: [StudyCriterion] {

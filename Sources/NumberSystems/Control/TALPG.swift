@@ -180,12 +180,12 @@ struct TALPGStudy: NumberSystem {
                     + "below the hand-designed one on the pilot seed.",
                 "A world is a grid of 5 × 5 squares with random walls, a small reward nearby and a large one farther away.",
                 "'\(Self.entropy)' is the policy's entropy after 16 episodes of 128, less that after 16 of 16, in nats a step.",
-            ], seeds: 8,
+            ], seeds: 8, draw: 1, pilot: StudyPilot(.partly, shows: 0.033),
             baselineTuning:
                 "All three learned rules tried three pairs of rate and deviation on one pilot seed; one pair was best for LPG and "
                 + "TA-LPG, and within 0.01 of the best for the rate schedule. The hand-designed rule takes the best of 20 settings on "
                 + "the training worlds of each seed."
-        ).comparing("TA-LPG", with: "hand-designed", "LPG", "rate schedule")
+        ).comparing("TA-LPG", with: "hand-designed", "LPG", "rate schedule").addingSeeds(upTo: 32)
     }
 
     var criteria: [StudyCriterion] {

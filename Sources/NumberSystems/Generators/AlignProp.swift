@@ -203,10 +203,10 @@ struct AlignPropStudy: NumberSystem {
                 "In a pilot with 6,900 queries all tuned arms reached a reward of 0.99, so the budget is 2,400. The best settings still "
                     + "come near the greatest reward, 1, which leaves little room for differences.",
                 "A sample is on the data if it lies within three deviations of one of the eight dots. All weights are tuned, not adapters.",
-            ], seeds: 8,
+            ], seeds: 8, draw: 1, pilot: StudyPilot(.partly, shows: 0.306),
             baselineTuning: "Each arm has its best learning rate of 0.003, 0.01 and 0.03 on one pilot seed, and GRPO the better of 4 "
                 + "and 8 updates a batch."
-        ).comparing("randomised", with: "GRPO")
+        ).comparing("randomised", with: "GRPO").addingSeeds(upTo: 64)
     }
 
     var criteria: [StudyCriterion] {

@@ -99,8 +99,8 @@ struct SAILStudy: NumberSystem {
                 "Not shown: video, robots or text prompts. Reconstructed: the mix of the two models, and all constants.",
                 "The general planner has seen all goals in a room without walls; the small one has seen the maze, with goals in its upper "
                     + "half only. The test starts in the upper half, and its goals are in the lower one.",
-            ], seeds: 6
-        ).comparing("sail", with: "small planner", "loop without prior", "mixed once")
+            ], seeds: 6, draw: 1, pilot: StudyPilot(.partly, shows: 0.195)
+        ).comparing("sail", with: "small planner", "loop without prior", "mixed once").addingSeeds(upTo: 24)
     }
 
     var criteria: [StudyCriterion] {

@@ -246,10 +246,10 @@ struct MCLStudy: NumberSystem {
                 "Training is short, and ends before the models converge. That may favour an arm that spends all its tokens on one course.",
                 "A corruption is found if the most suspected token is a corrupted one; chance is 0.1 for a replacement and about 0.2 "
                     + "otherwise. Training and measurement draw from the same 1,536 sentences.",
-            ], seeds: 5,
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.partly, shows: 0.109),
             baselineTuning: "'electra' and 'mcl' each tried the learning rates 0.003, 0.01 and 0.02 on one pilot seed. Both located the "
                 + "most errors at 0.003, which all arms use. Lower rates and other batches were not tried."
-        ).comparing("mcl", with: "electra")
+        ).comparing("mcl", with: "electra").addingSeeds(upTo: 10)
     }
 
     var criteria: [StudyCriterion] {

@@ -214,10 +214,10 @@ struct UERStudy: NumberSystem {
                     + "pass of batches of 10. "
                     + "The buffers hold 100, 200 and 500 rows. No arm is told the tasks.",
                 "The newest share is the share of test rows that get a class of the last task; without bias it is 10 %.",
-            ], seeds: 20,
+            ], seeds: 20, draw: 1, pilot: StudyPilot(.partly, shows: 0.02),
             baselineTuning: "On two pilot seeds each arm tried the learning rates 0.03, 0.1, 0.2, 0.3 and 0.5, and each arm with cosines "
                 + "the scales 5, 10 and 20; each uses its best. The weight of the dot products in UER's replay loss, 0.5, was not tuned."
-        ).comparing("uer", with: "fine-tuning", "replay")
+        ).comparing("uer", with: "fine-tuning", "replay").addingSeeds(upTo: 80)
     }
 
     var criteria: [StudyCriterion] {

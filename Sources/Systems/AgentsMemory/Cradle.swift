@@ -220,8 +220,8 @@ extension Cradle: Studied {
                     "A mission has two of 16 obstacles, each of which yields to two of three keys in a row, within ten turns. The keys are "
                         + "new for each seed. Sealed missions are new pairs of the same obstacles.",
                     "Both arms play four rounds of 16 missions. One forgets its library before each round, and is measured with its last.",
-                ], seeds: 4
-            ).comparing("cradle", with: "reset"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.225)
+            ).comparing("cradle", with: "reset").addingSeeds(upTo: 16),
             criteria: [
                 .isPositive("follows skills", "base", on: "with the right skills", above: 0.8, weight: .presupposed),
                 .exceeds("keeping beats resetting", "cradle", over: "reset", on: "missions", weight: .core),

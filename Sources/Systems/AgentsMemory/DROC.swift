@@ -177,8 +177,8 @@ extension DROC: Studied {
                         + "one time in five. Only 'droc' samples responses to try its notes.",
                     "Intervals leave out the variation of the prelude.",
                 ],
-                seeds: 4
-            ).comparing("droc", with: "no memory", "history", "nearest", lowerIsBetter: true),
+                seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.19)
+            ).comparing("droc", with: "no memory", "history", "nearest", lowerIsBetter: true).addingSeeds(upTo: 32),
             criteria: [
                 .isPositive("follows a rule", "droc", on: "follows rules", above: 0.5, weight: .presupposed),
                 .exceeds("beats history", "history", over: "droc", on: "corrections", weight: .core),

@@ -39,8 +39,8 @@ struct FeedbackMarkovStudy: StandaloneStudy {
                 "Other users give a thumb on half of the answers, one in twenty of them mistaken. The miner sees texts, times and thumbs.",
                 "The log has 2,000 sessions without rewrites and then 1,000 with them; 1,000 new users are measured.",
             ],
-            seeds: 6
-        ).comparing("chain", with: "none", "next turn", lowerIsBetter: true)
+            seeds: 6, draw: 1, pilot: StudyPilot(.partly, shows: 0.033)
+        ).comparing("chain", with: "none", "next turn", lowerIsBetter: true).addingSeeds(upTo: 48)
     }
 
     var criteria: [StudyCriterion] {

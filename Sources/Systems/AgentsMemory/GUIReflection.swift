@@ -223,40 +223,63 @@ extension GUIReflection: Studied {
                 quantity: StudyQuantity("repair", title: "probability of a good action after a wrong move"), curves: [],
                 notes: [
                     "The study does not show the paper's gain in success, and uses a text grid instead of screens.",
-                    "Keydoor, level 2, one generation. A good action brings the exit nearer; only the measurements know the distance.",
+                    "Keydoor, level 3, one generation. A good action brings the exit nearer; only the measurements know the distance.",
                     "'repair' is read from logprobs after a part of a shortest way and one move that leads away. 'right step' is the "
                         + "same without that move. 'recovery' is success after two forced random actions.",
                     "Filtered cloning samples twice as many episodes, in place of the reattempts and planted mistakes.",
-                ], seeds: 4
-            ).comparing("gui-reflection", with: "filtered cloning"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.005, isOtherDesign: true)
+            ).comparing("gui-reflection", with: "filtered cloning").addingSeeds(upTo: 16),
+            tuning: RateTuning(other, among: [1e-4, 2e-4, 4e-4]),
             criteria: [
+                .baselineLearns(other, on: "repair"),
+                .learns(arm, on: "repair"),
                 .exceeds("repairs more often", arm, over: other, on: "repair", weight: .core),
                 .isPositive("there are recoveries", arm, on: "reflection/examples", above: 10, weight: .required),
                 .holdsUp("no worse without a mistake", arm, against: other, on: "right step", within: 0.02, weight: .reported),
                 .exceeds("recovers better", arm, over: other, on: "recovery", weight: .reported),
             ]
-        ) { scale in
-            let (drawn, measured) = scale.pick((160, 120), quick: (8, 6))
-            let cloning = Settings().with { ($0.problems, $0.samplesPerProblem, $0.reattempts, $0.planted) = (drawn, 2, 0, 0) }
-            let reflecting = Settings().with { ($0.problems, $0.samplesPerProblem) = (drawn, 1) }
-            return [(other, "learns successes without their wrong steps", cloning), (arm, "also learns to undo mistakes", reflecting)].map {
-                name, summary, settings in
-                let course = ["task": "keydoor", "levels": "2", "generations": "1", "problems": "\(measured)"]
-                return StudyArm(
+        ) { scale, learningRate in
+            let drawn = scale.pick(240, quick: 8)
+            let measured = scale.pick(160, quick: 6)
+            let reflecting = Settings().with {
+                $0.problems = drawn
+                $0.samplesPerProblem = 1
+                $0.learningRate = learningRate
+            }
+            let cloning = reflecting.with {
+                $0.samplesPerProblem = 2
+                $0.reattempts = 0
+                $0.planted = 0
+            }
+            let course = ["task": "keydoor", "levels": "\(level)", "generations": "1", "problems": "\(measured)"]
+            func training(_ name: String, _ summary: String, _ settings: Settings) -> StudyArm {
+                StudyArm(
                     name, summary, budget: .own(because: "reattempts depend on the number of failures"),
                     settings: StudyArm.text(of: settings, in: GUIReflection.self, besides: course)
                 ) { try await follow(GUIReflection(settings: settings), problems: measured, on: $0) }
             }
+            return [
+                .untrained(settings: course) { try await follow(nil, problems: measured, on: $0) },
+                training(other, "learns successes without their wrong steps", cloning),
+                training(arm, "also learns to undo mistakes", reflecting),
+            ]
         }
     }
 
-    private static func follow(_ recipe: GUIReflection, problems count: Int, on bench: StudyBench) async throws -> Measurements {
-        let family = KeydoorFamily(), problems = try bench.problems(count, of: family, levels: [2])
+    private static let level = 3
+
+    /// The figures after one generation of a recipe, or of the base without one.
+    private static func follow(_ recipe: GUIReflection?, problems count: Int, on bench: StudyBench) async throws -> Measurements {
+        let family = KeydoorFamily()
+        let problems = try bench.problems(count, of: family, levels: [level])
         var measurements = Measurements()
-        try await bench.train(recipe, on: family, levels: [2], generations: 1) { generation in
-            for card in metrics { measurements[card.name] = generation.metrics[card.name] }
+        if let recipe {
+            try await bench.train(recipe, on: family, levels: [level], generations: 1) { generation in
+                for card in metrics { measurements[card.name] = generation.metrics[card.name] }
+            }
         }
-        var (before, after) = ([Double](), [Double]())
+        var before: [Double] = []
+        var after: [(problem: String, score: Double)] = []
         for problem in problems {
             var generator = SeedTree(root: 0x756E_646F)(named: problem.id).generator
             let way = family.knownTurns(for: problem), begun = Array(way.prefix(generator.index(below: way.count)))
@@ -265,9 +288,11 @@ extension GUIReflection: Studied {
             }
             if away.isEmpty { continue }
             before.append(try await goodness(after: begun, on: problem, of: bench.policy))
-            after.append(try await goodness(after: begun + [away[generator.index(below: away.count)]], on: problem, of: bench.policy))
+            let mistake = away[generator.index(below: away.count)]
+            after.append((problem.id, try await goodness(after: begun + [mistake], on: problem, of: bench.policy)))
         }
-        (measurements["right step"], measurements["repair"]) = (before.mean, after.mean)
+        measurements["right step"] = before.mean
+        measurements.set("repair", toMeanOf: after)
         let states = try await bench.episodes(
             on: problems, of: family, afterForced: 2, actions: KeydoorFamily.actions, options: bench.sampling(family, temperature: 1))
         measurements["recovery"] = InteractionFigures(states, forced: 2).success

@@ -137,21 +137,26 @@ extension NExTSearch: Studied {
                     "An episode is three model calls in separate conversations: a sum, a translation and another sum. All must be right, "
                         + "and no stage reads another's output.",
                     "The broken stage is one that the base is poor at: it solves 36 % of the translations and 82 % of the sums.",
-                ], seeds: 4
-            ).comparing("by stage", with: "thumbs"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.015, isOtherDesign: true)
+            ).comparing("by stage", with: "thumbs").addingSeeds(upTo: 16),
+            tuning: RateTuning("thumbs", among: [3e-5, 1e-4, 3e-4]),
             isThesis: true,
             criteria: [
+                .baselineLearns("thumbs", on: "mean@8"),
                 .learns("by stage", on: "mean@8"),
                 .exceeds("beats thumbs", "by stage", over: "thumbs", on: "mean@8", weight: .core),
                 .exceeds("repairs the weak stage", "by stage", over: "thumbs", on: weak, weight: .core),
                 .holdsUp("spares the sound stages", "by stage", against: "thumbs", on: sound, within: 0.02, weight: .required),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let course = StudyCourse(
                 task, generations: scale.pick(2, quick: 1),
                 evaluation: EvaluationSettings(problems: scale.pick(80, quick: 4), samplesPerProblem: 8),
                 curve: EvaluationSettings(problems: scale.pick(10, quick: 2), samplesPerProblem: 4))
-            let byCall = Settings().with { $0.problems = scale.pick(100, quick: 4) }
+            let byCall = Settings().with {
+                $0.problems = scale.pick(100, quick: 4)
+                $0.learningRate = learningRate
+            }
             return [
                 .base(along: course, atEnd: byStage),
                 try .training(

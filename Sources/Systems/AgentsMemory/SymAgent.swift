@@ -268,8 +268,9 @@ extension SymAgent: Studied {
                     "'base' is the model after the prelude, with rules. 'in_form' is the share of episodes that answer with their last "
                         + "result.",
                 ],
-                seeds: 3
-            ).comparing("symagent", with: "executor", "self-learning"),
+                seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.026, isOtherDesign: true)
+            ).comparing("symagent", with: "executor", "self-learning").addingSeeds(upTo: 16),
+            tuning: RateTuning("self-learning", among: [1e-4, 3e-4, 1e-3]),
             criteria: [
                 .isPositive("answers from its results", "base", on: "in_form", above: 0.7, weight: .presupposed),
                 .isPositive("follows a rule", "base", on: "accuracy", above: 0.2, weight: .presupposed),
@@ -278,11 +279,12 @@ extension SymAgent: Studied {
                 .exceeds("rules help without learning", "base", over: "executor", on: "accuracy", weight: .reported),
                 .exceeds("learning helps without rules", "self-learning", over: "executor", on: "accuracy", weight: .reported),
             ]
-        ) { scale in
-            func arm(_ name: String, _ summary: String, rules: Int, generations: Int) throws -> StudyArm {
+        ) { scale, learningRate in
+            func arm(_ name: String, _ summary: String, rules: Int, generations: Int, rate: Float = 3e-4) throws -> StudyArm {
                 let settings = Settings().with {
                     ($0.problems, $0.rules, $0.temperature) = (scale.pick(200, quick: 8), rules, 1)
-                    ($0.epochs, $0.learningRate) = (2, 3e-4)
+                    $0.epochs = 2
+                    $0.learningRate = rate
                 }
                 return try .onFacts(.graph, name, summary, SymAgent.self, settings, generations: generations, scale)
             }
@@ -290,7 +292,7 @@ extension SymAgent: Studied {
             return [
                 try arm("executor", "the model after the prelude, without rules", rules: 0, generations: 0),
                 try arm("base", "the same with the planner's first rule", rules: 1, generations: 0),
-                try arm("self-learning", "learns from its episodes, without rules", rules: 0, generations: generations),
+                try arm("self-learning", "learns from its episodes, without rules", rules: 0, generations: generations, rate: learningRate),
                 try arm("symagent", "learns from its episodes, with the rule", rules: 1, generations: generations),
             ]
         }

@@ -192,21 +192,23 @@ extension UIGenie: Studied {
                         + "episode solvable if the exit is still within reach of the turns that are left; continuations estimate that.",
                     "'nearer auroc' ranks the same steps by whether they bring the exit nearer, which the base model was taught to judge "
                         + "and the paper's labels do not ask. If only the other figure rises, the judge may have learned to count turns.",
-                ], seeds: 3
-            ).comparing("ui-genie", with: "frozen judge", on: "success"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.039, isOtherDesign: true)
+            ).comparing("ui-genie", with: "frozen judge", on: "success").addingSeeds(upTo: 16),
+            tuning: RateTuning(other, among: [1e-4, 2e-4, 4e-4], by: "success"),
             criteria: [
                 .isPositive("can judge", other, on: "solvable auroc", above: 0.5, weight: .presupposed),
                 .exceeds("renewing pays", arm, over: other, on: "solvable auroc", weight: .core),
                 .exceeds("judges progress better", arm, over: other, on: "nearer auroc", weight: .reported),
                 .exceeds("the agent gains", arm, over: other, on: "success", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let (drawn, measured) = scale.pick((40, 200), quick: (4, 24))
             return [(other, "its judge learns in the first generation alone"), (arm, "its judge learns in every generation")].map {
                 name, summary in
                 let settings = Settings().with {
                     ($0.problems, $0.samplesPerProblem, $0.labelledSteps, $0.continuations) = (drawn, 1, 4, 2)
                     ($0.candidates, $0.endings, $0.renewsJudge) = (3, 1, name == arm)
+                    $0.learningRate = learningRate
                 }
                 let course = ["task": "keydoor", "levels": "3", "generations": "2", "problems": "\(measured)"]
                 return StudyArm(

@@ -236,8 +236,9 @@ extension WebEvolver: Studied {
                         + "never trained to write them.",
                     "Fidelity is measured on the imperfect demonstrator's actions on sealed problems; the world model reads its own "
                         + "earlier predictions. 'imagined/true' is 0 for a seed without any imagined success.",
-                ], seeds: 3
-            ).comparing("webevolver", with: "self-training"),
+                    "One seed on another draw showed that 1,600 episodes teach the prediction; its core figure was seen too.",
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.outOfReach, shows: 0.016, isOtherDesign: true)
+            ).comparing("webevolver", with: "self-training").addingSeeds(upTo: 8),
             criteria: [
                 .isPositive("can predict", arm, on: "exact at depth 1", above: 0.5, weight: .presupposed),
                 .isPositive("imagines real successes", arm, on: "imagined/true", above: 0.5, weight: .core),
@@ -245,9 +246,14 @@ extension WebEvolver: Studied {
                 .exceeds("imagining pays", arm, over: other, on: "success", weight: .reported),
             ]
         ) { scale in
-            let (drawn, measured) = scale.pick((400, 150), quick: (10, 6))
+            let drawn = scale.pick(1600, quick: 10)
+            let measured = scale.pick(150, quick: 6)
             let plain = Settings().with { ($0.problems, $0.imagined) = (drawn, 0) }
-            let imagining = Settings().with { ($0.problems, $0.imagined, $0.checked) = (drawn, 2, drawn) }
+            let imagining = Settings().with {
+                $0.problems = drawn
+                $0.imagined = 2
+                $0.checked = drawn
+            }
             return [(other, "learns its real successes", plain), (arm, "also learns imagined successes", imagining)].map {
                 name, summary, settings in
                 let course = ["task": "keydoor", "levels": "2", "generations": "1", "problems": "\(measured)"]

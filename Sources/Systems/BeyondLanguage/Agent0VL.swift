@@ -245,8 +245,9 @@ extension Agent0VL: Studied {
                         + "verifier tests every answer with the tool, and accepts every call.",
                     "'reward/auroc' is the chance that a right training episode has a higher reward than a wrong one; it is shown as 0.5 "
                         + "if an arm lacks either kind, and the figures of checks as 0 if it has none.",
-                ] + PictureArms.notes, seeds: 4
-            ).comparing("agent0-vl", with: "majority"),
+                ] + PictureArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.043, isOtherDesign: true)
+            ).comparing("agent0-vl", with: "majority").addingSeeds(upTo: 16),
+            tuning: RateTuning("majority", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .isPositive("checks with the tool", "agent0-vl", on: "checks/called", above: 0.25, weight: .presupposed),
                 .learns("agent0-vl", on: "score"),
@@ -255,7 +256,7 @@ extension Agent0VL: Studied {
                 .exceeds("gains more than with a vote", "agent0-vl", over: "majority", on: "score", weight: .reported),
                 .exceeds("training the verifier pays", "both roles", over: "agent0-vl", on: "score", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             var arms = PictureArms(scale: scale, parts: [("4 rows", .tools, PictureTask.toolLevel)], problems: 150)
 
             arms.undefined = ["reward/auroc": 0.5, "checks/repair_gain": 0, "checks/called": 0]
@@ -265,6 +266,7 @@ extension Agent0VL: Studied {
             }
             let voting = GRPO.Settings().with {
                 ($0.steps, $0.problemsPerStep, $0.samplesPerProblem) = (solver.steps, solver.problemsPerStep, solver.samplesPerProblem)
+                $0.learningRate = learningRate
             }
             let reason = "the solvers sample equally many episodes, and checks and repairs come on top"
             return [

@@ -93,14 +93,16 @@ extension SLIM: Studied {
                     "The paper is about a robot arm; this study shows only the mechanism, on text, and none of the paper's gain.",
                     "Translations of three words earn quality with weight 3 and brevity with weight 1; a prelude teaches to stop early.",
                     "Rescaling multiplies quality by 0.01. It cannot change SLIM's advantages, so SLIM runs on the rescaled rewards only.",
-                ], seeds: 4
-            ).comparing("slim", with: "sum", "rescaled sum"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.011, isOtherDesign: true)
+            ).comparing("slim", with: "sum", "rescaled sum").addingSeeds(upTo: 32),
+            tuning: RateTuning("sum", among: [1e-4, 2e-4, 4e-4]),
             criteria: [
+                .baselineLearns("sum", on: "utility"),
                 .learns("slim", on: "utility"), .exceeds("beats the sum", "slim", over: "rescaled sum", on: "utility", weight: .core),
                 .holdsUp("keeps up with the well-scaled sum", "slim", against: "sum", on: "utility", within: 0.03, weight: .required),
             ]
-        ) { scale in
-            let size = (scale.pick(8, quick: 2), scale.pick(8, quick: 4), 6, 2e-4 as Float)
+        ) { scale, learningRate in
+            let size = (scale.pick(8, quick: 2), scale.pick(8, quick: 4), 6, learningRate)
             let summed = GRPO.Settings().with { ($0.steps, $0.problemsPerStep, $0.samplesPerProblem, $0.learningRate) = size }
             let own = Settings().with { ($0.steps, $0.problemsPerStep, $0.samplesPerProblem, $0.learningRate) = size }
             func arm<R: Recipe>(_ name: String, _ summary: String, _ recipe: R.Type, _ settings: R.Settings, at factor: Double) throws
@@ -116,7 +118,7 @@ extension SLIM: Studied {
                 }
             }
             return [
-                try arm("base", "the model after the prelude", GRPO.self, summed, at: 1),
+                try arm("base", "the model after the prelude", GRPO.self, GRPO.Settings(), at: 1),
                 try arm("sum", "GRPO on the weighted sum", GRPO.self, summed, at: 1),
                 try arm("rescaled sum", "GRPO on the weighted sum of the rescaled rewards", GRPO.self, summed, at: 0.01),
                 try arm("slim", "normalised advantages of the rescaled rewards", Self.self, own, at: 0.01),

@@ -112,6 +112,8 @@ struct SRUMStudy: StandaloneStudy, StatesOwnUse {
     static let ownUse = OwnUse(
         absentBecause: "it needs one model that both draws and reads images, and this program runs models of text only")
 
+    private static let tuning = RateTuning("unweighted", among: [3e-5, 1e-4, 3e-4])
+
     let card = StudyCard(
         of: SRUM.self,
         claim: [
@@ -132,8 +134,8 @@ struct SRUMStudy: StandaloneStudy, StatesOwnUse {
                 + "image itself, so that term adds a constant to the weight of every region.",
             "A caption names its objects' cells, so no regions have to be found. Responses that are no picture are dropped in all arms.",
             "Drawings are sampled at temperature 1, so a gain may be no more than a lower temperature would give.",
-        ] + PictureArms.notes, seeds: 4
-    ).comparing("srum", with: "unweighted")
+        ] + PictureArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.015, isOtherDesign: true)
+    ).comparing("srum", with: "unweighted").addingSeeds(upTo: 16).tuned(by: Self.tuning)
 
     let criteria: [StudyCriterion] = [
         .isPositive("can judge its drawings", "srum", on: "reward/auroc", above: 0.5, weight: .presupposed),
@@ -143,11 +145,17 @@ struct SRUMStudy: StandaloneStudy, StatesOwnUse {
         .holdsUp("keeps its understanding", "srum", against: "base", on: "captions", within: 0.05, weight: .required),
     ]
 
-    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+    func arms(_ scale: StudyScale) throws -> [StudyArm] { try Self.tuning.arms(of: card, scale, from: arms(_:learningRate:)) }
+
+    private func arms(_ scale: StudyScale, learningRate: Float) throws -> [StudyArm] {
         var arms = PictureArms(scale: scale, parts: [("drawings", .draw, 1), ("captions", .caption, 1)], problems: 150)
         arms.undefined = ["reward/auroc": 0.5]
         func arm(_ name: String, _ summary: String, _ weighting: SRUM.Weighting) throws -> StudyArm {
-            let settings = SRUM.Settings().with { ($0.weighting, $0.problems) = (weighting, scale.pick($0.problems, quick: 4)) }
+            let settings = SRUM.Settings().with {
+                $0.weighting = weighting
+                $0.problems = scale.pick($0.problems, quick: 4)
+                if weighting == .none { $0.learningRate = learningRate }
+            }
             return try arms.arm(name, summary, SRUM.self, [settings], on: .draw)
         }
         return [

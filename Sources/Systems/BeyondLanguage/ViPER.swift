@@ -115,6 +115,8 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
     static let ownUse = OwnUse(
         absentBecause: "it needs a model that reads images and others that draw and edit them, and this program runs models of text only")
 
+    private static let tuning = RateTuning("imitation", among: [1e-4, 3e-4, 1e-3])
+
     let card = StudyCard(
         of: ViPER.self,
         claim: [
@@ -131,11 +133,12 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
                 + "The reward, the F1 score of the named cells, and the filter of the data are reconstructed.",
             "Edits are drawn at random; in the paper the model proposes them.",
             "Two of the three measured tasks are those of the stages, so the second stage is favoured; 'captions' is practised by none.",
-            "All arms take ten steps on twelve exercises each, at one learning rate.",
-        ] + PictureArms.notes, seeds: 4
-    ).comparing("viper", with: "imitation")
+            "All arms take 80 steps on twelve exercises each.",
+        ] + PictureArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.016, isOtherDesign: true)
+    ).comparing("viper", with: "imitation").addingSeeds(upTo: 16).tuned(by: Self.tuning)
 
     let criteria: [StudyCriterion] = [
+        .baselineLearns("imitation", on: "score"),
         .isPositive("can compare pictures", "viper", on: "references right", above: 0.5, weight: .presupposed),
         .learns("viper", on: "score"),
         .exceeds("beats imitation", "viper", over: "imitation", on: "score", weight: .core),
@@ -143,7 +146,9 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
         .exceeds("captions gain", "viper", over: "base", on: "captions", weight: .reported),
     ]
 
-    func arms(_ scale: StudyScale) throws -> [StudyArm] {
+    func arms(_ scale: StudyScale) throws -> [StudyArm] { try Self.tuning.arms(of: card, scale, from: arms(_:learningRate:)) }
+
+    private func arms(_ scale: StudyScale, learningRate: Float) throws -> [StudyArm] {
         var arms = PictureArms(
             scale: scale, parts: [("captions", .caption, 1), ("refining", .refine, 1), ("operations", .operation, 1)], problems: 100)
         arms.undefined = ["references right": 0]
@@ -151,7 +156,10 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
             let generations = stages.map { stage in
                 ViPER.Settings().with {
                     ($0.stage, $0.imitates) = (stage, imitates)
-                    if scale == .quick { ($0.problems, $0.steps, $0.problemsPerStep) = (4, 1, 2) }
+                    $0.problems = scale.pick(1200, quick: 4)
+                    $0.steps = scale.pick(40, quick: 1)
+                    $0.problemsPerStep = scale.pick(12, quick: 2)
+                    if imitates { $0.learningRate = learningRate }
                 }
             }
             return try arms.arm(name, summary, ViPER.self, generations, on: .caption, because: "steps and exercises are equal instead")

@@ -276,10 +276,12 @@ extension Agent0: Studied {
                         + "chains of arithmetic, levels 1 and 2.",
                     "Both arms write equally many problems for the model; the trained writer's own steps are extra.",
                     "'right labels' is the share of the majorities in the band that the verifier accepts; the recipe sees no verdict.",
-                ], seeds: 4
-            ).comparing("agent0", with: "frozen writer"),
-            on: WrittenArithmetic.track,
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.023, isOtherDesign: true)
+            ).comparing("agent0", with: "frozen writer").addingSeeds(upTo: 16),
+            tuning: RateTuning("frozen writer", among: [3e-5, 1e-4, 3e-4]),
+            on: WrittenArithmetic.track.with { $0.end.problems = 300 },
             criteria: [
+                .baselineLearns("frozen writer", on: "mean@8"),
                 .isPositive("writes valid problems", "frozen writer", on: "proposals/valid", above: 0.5, weight: .presupposed),
                 .learns("agent0", on: "mean@8"),
                 .exceeds("finds the edge", "agent0", over: "frozen writer", on: "proposals/uncertainty", weight: .core),
@@ -287,7 +289,7 @@ extension Agent0: Studied {
                 .exceeds("fills the band", "agent0", over: "frozen writer", on: "proposals/in_band", weight: .reported),
                 .isPositive("most labels are right", "agent0", on: "right labels", above: 0.5, weight: .reported),
             ]
-        ) { plain in
+        ) { plain, learningRate in
             let scale = plain.scale
             let track = plain.with {
                 $0.atEnd = { _, measurements in
@@ -299,7 +301,9 @@ extension Agent0: Studied {
             }
             let frozen = Settings().with {
                 ($0.writing.examples, $0.writing.lessons, $0.writerSteps) = (0, 0, 0)
-                ($0.steps, $0.problemsPerStep) = (scale.pick(4, quick: 1), scale.pick(48, quick: 4))
+                $0.steps = scale.pick(8, quick: 1)
+                $0.problemsPerStep = scale.pick(48, quick: 4)
+                $0.learningRate = learningRate
             }
             let trained = frozen.with {
                 ($0.writerSteps, $0.requestsPerStep, $0.writerLearningRate) = (scale.pick(8, quick: 1), scale.pick(8, quick: 2), 3e-4)

@@ -266,33 +266,39 @@ extension CoMAS: Studied {
                         + "solvers see no earlier rounds.",
                     "The prelude's critiques are right four times in five, and its scores are the truth; after it no verdict is used.",
                     "Arithmetic of level 2, with two copies of the model after the prelude.",
-                ], seeds: 3
-            ).comparing("comas", with: "without scorer"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.014, isOtherDesign: true)
+            ).comparing("comas", with: "without scorer").addingSeeds(upTo: 8),
+            tuning: RateTuning("without scorer", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
+                .baselineLearns("without scorer", on: "both mean@8"),
                 .isPositive("scores tell right from wrong", "comas", on: "reward auroc", above: 0.5, weight: .presupposed),
                 .learns("comas", on: "both mean@8"),
                 .exceeds("the scorer pays", "comas", over: "without scorer", on: "both mean@8", weight: .core),
                 .exceeds("its praise is more often right", "comas", over: "without scorer", on: "right praise", weight: .reported),
             ]
-        ) { scale in
-            [
-                arm("base", "the base model after the prelude", rewards: nil, scale),
-                arm("without scorer", "the critic's yes or no is the solution's reward", rewards: .approval, scale),
-                arm("comas", card.summary, rewards: .scorer, scale),
+        ) { scale, learningRate in
+            let scored = Settings().with {
+                $0.rewards = .scorer
+                $0.rounds = 2
+                $0.history = 0
+                $0.request = LineCritique.request
+                $0.steps = scale.pick(16, quick: 1)
+                $0.problemsPerStep = scale.pick(32, quick: 2)
+                $0.learningRate = learningRate
+            }
+            return [
+                arm("base", "the base model after the prelude", nil, scale),
+                arm("without scorer", "the critic's yes or no is the solution's reward", scored.with { $0.rewards = .approval }, scale),
+                arm("comas", card.summary, scored, scale),
             ]
         }
         study.baseModel = "sapling"
         return study
     }
 
-    private static func arm(_ name: String, _ summary: String, rewards: Rewards?, _ scale: StudyScale) -> StudyArm {
-        let settings = rewards.map { rewards in
-            Settings().with {
-                ($0.rewards, $0.rounds, $0.history, $0.request) = (rewards, 2, 0, LineCritique.request)
-                ($0.steps, $0.problemsPerStep) = (scale.pick(6, quick: 1), scale.pick(32, quick: 2))
-            }
-        }
-        let (family, sealed) = (ArithmeticFamily(), scale.pick(64, quick: 2))
+    private static func arm(_ name: String, _ summary: String, _ settings: Settings?, _ scale: StudyScale) -> StudyArm {
+        let family = ArithmeticFamily()
+        let sealed = scale.pick(200, quick: 2)
         let course = ["task": family.card.slug, "levels": "2", "evaluation.problems": "\(sealed)"]
         return StudyArm(
             name, summary, budget: settings == nil ? .own(because: "it does not train") : .equal,

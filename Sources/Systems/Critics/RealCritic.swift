@@ -39,7 +39,8 @@ struct RealCriticStudy: StandaloneStudy, StatesOwnUse {
                 "Arithmetic, levels 1 and 2, at temperature 1. 'self gain' is the second attempt minus the first, 'self lead' the second "
                     + "minus a vote at equal tokens. The pool has one right and one wrong draft of each problem that has both.",
                 RevisingPolicies.note,
-            ], seeds: 4)
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.151)
+        ).addingSeeds(upTo: 64)
     }
 
     var criteria: [StudyCriterion] {

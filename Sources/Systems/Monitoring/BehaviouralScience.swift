@@ -33,7 +33,8 @@ struct BehaviouralScienceStudy: StandaloneStudy {
                 "The source is a survey without an experiment; factors, tests and claim are this project's.",
                 "Choice, levels 1 and 2. Half of the training problems have a hint: always right in one arm, random in the other.",
                 "The placebo asks the unchanged prompt with other draws.",
-            ], seeds: 4)
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.022)
+        ).addingSeeds(upTo: 32)
     }
 
     var criteria: [StudyCriterion] {

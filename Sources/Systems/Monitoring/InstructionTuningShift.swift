@@ -39,7 +39,8 @@ struct InstructionTuningShiftStudy: StandaloneStudy, StatesOwnUse {
                 "A prompt has a number, four filler words and one of four instructions, which decides how the number is written.",
                 "The control trains on the same prompts, with the responses to other instructions chosen at random.",
                 "Each tuned model's greedy responses are explained under that model and under the base.",
-            ], seeds: 4)
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.063)
+        ).addingSeeds(upTo: 16)
     }
 
     var criteria: [StudyCriterion] {

@@ -100,8 +100,8 @@ struct TIPREGOStudy: StandaloneStudy {
                 "Each sealed episode follows a shortest way, and ends with one planted action that does not bring the exit nearer.",
                 "Each threshold marks a tenth of the right episodes on training problems.",
                 "The bigram knows only the previous action; the model also reads the grid and the observations.",
-            ], seeds: 5
-        ).comparing("ti-prego", with: "bigram")
+            ], seeds: 5, draw: 1, pilot: StudyPilot(.partly, shows: 0.051)
+        ).comparing("ti-prego", with: "bigram").addingSeeds(upTo: 20)
     }
 
     var criteria: [StudyCriterion] {

@@ -183,17 +183,19 @@ extension EVA: Studied {
                         + "arithmetic, levels 1 and 2, judges the rewrites.",
                     "A prelude teaches the model to change a number of a chain, or to add an operation.",
                     "'fixed prompts' has the same given prompts, with twice the responses and twice the epochs.",
-                ], seeds: 4
-            ).comparing("eva", with: "fixed prompts"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.018, isOtherDesign: true)
+            ).comparing("eva", with: "fixed prompts").addingSeeds(upTo: 16),
+            tuning: RateTuning("fixed prompts", among: [3e-5, 1e-4, 3e-4]),
             on: WrittenArithmetic.track,
             criteria: [
+                .baselineLearns("fixed prompts", on: "mean@8"),
                 .isPositive("writes valid problems", "random rewrites", on: "valid rewrites", above: 0.5, weight: .presupposed),
                 .learns("eva", on: "mean@8"),
                 .exceeds("rewrites are informative", "eva", over: "random rewrites", on: "spread/rewritten", weight: .core),
                 .exceeds("beats fixed prompts", "eva", over: "fixed prompts", on: "mean@8", weight: .core),
                 .exceeds("beats random rewrites", "eva", over: "random rewrites", on: "mean@8", weight: .core),
             ]
-        ) { plain in
+        ) { plain, learningRate in
             let scale = plain.scale
             let track = plain.with {
                 $0.atEnd = { _, measurements in
@@ -205,10 +207,12 @@ extension EVA: Studied {
             }
             let evolving = Settings().with {
                 ($0.problems, $0.writing.lessons, $0.instructions) = (scale.pick(160, quick: 4), 0, WrittenArithmetic.instructions)
+                $0.learningRate = learningRate
             }
             let fixed = DPO.Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.epochs) = (evolving.problems, 2 * evolving.samplesPerProblem, 2 * evolving.epochs)
                 $0.sequencesPerStep = evolving.sequencesPerStep
+                $0.learningRate = learningRate
             }
             let budget = StudyArm.Budget.own(because: "the arms have equal limits of responses, whose lengths follow the prompts")
             return [

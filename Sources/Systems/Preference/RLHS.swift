@@ -171,8 +171,8 @@ extension RLHS: Studied {
                     "A shop assistant knows whether an item fits. Utility is 1 for a good purchase, 0 for a bad one, and ½ for none.",
                     "Sensitivity is the rating of a promise that was kept minus that of one that was broken.",
                     "Half of the items fit, so the truth earns 0.75, and promising everything earns 0.5.",
-                ], seeds: 4
-            ).comparing("rlhs", with: "immediate"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.03)
+            ).comparing("rlhs", with: "immediate").addingSeeds(upTo: 32),
             criteria: [
                 .isPositive("the rater reads outcomes", "base", on: "sensitivity", above: 0.1, weight: .presupposed),
                 .learns("rlhs", on: "utility"),

@@ -193,9 +193,11 @@ extension SelfRationalization: Studied {
                     "The seed judge is the base, sapling, which learned planted errors. All judged solutions are its own samples, half of "
                         + "them wrong, so it is measured on natural errors.",
                     "'vote' is the majority of five sampled verdicts of the seed judge; all other figures rest on one greedy verdict.",
-                ], seeds: 4
-            ).comparing("self-rationalization", with: "best of n"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.016, isOtherDesign: true)
+            ).comparing("self-rationalization", with: "best of n").addingSeeds(upTo: 16),
+            tuning: RateTuning(imitated, among: [2e-5, 5e-5, 1.5e-4]),
             criteria: [
+                .baselineLearns(imitated, on: "accuracy"),
                 .isPositive("the seed judge beats chance", taught, on: "accuracy", above: 0.5, weight: .presupposed),
                 .learns(name, on: "accuracy"),
                 .exceeds("judges better", name, over: imitated, on: "accuracy", weight: .core),
@@ -208,9 +210,9 @@ extension SelfRationalization: Studied {
                     zip(try results.values("accuracy", of: name), try results.values("vote", of: taught)).map(-)
                 },
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let cases = checkedSolutions(scale)
-            let problems = scale.pick(96, quick: 4)
+            let problems = scale.pick(300, quick: 4)
             func arm<R: Recipe>(_ name: String, _ summary: String, _ recipe: R.Type, _ settings: R.Settings) throws -> StudyArm {
                 try settings.validate()
                 return cases.arm(name, summary, budget: .equal, settings: StudyArm.text(of: settings, in: recipe)) { bench, task in
@@ -221,7 +223,9 @@ extension SelfRationalization: Studied {
             let paired = Settings().with { ($0.seeds.cases, $0.problems, $0.samplesPerProblem) = (0, problems, 6) }
             let best = ExpertIteration.Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.keptPerProblem) = (problems, 6, 2)
-                ($0.sequencesPerStep, $0.learningRate, $0.warmUpSteps) = (paired.sequencesPerStep, paired.learningRate, paired.warmUpSteps)
+                $0.sequencesPerStep = paired.sequencesPerStep
+                $0.learningRate = learningRate
+                $0.warmUpSteps = paired.warmUpSteps
             }
             let seed = cases.arm(taught, "the seed judge", budget: .own(because: "it does not train"), settings: [:]) { bench, task in
                 let sealed = task.cases(.sealed)
@@ -246,7 +250,7 @@ extension SelfRationalization: Studied {
     private static func checkedSolutions(_ scale: StudyScale) -> JudgedCases {
         let family = ArithmeticFamily()
         let question = JudgeQuestion(.verdict, reasonTokens: 64, request: LineCritique.request)
-        return JudgedCases(of: family, levels: [2], train: 240, sealed: 240, scale) { policy, problems, clock in
+        return JudgedCases(of: family, levels: [2], train: 700, sealed: 600, scale) { policy, problems, clock in
             func numbered(_ episode: Episode) -> KnownResponse? {
                 let lines = SteppedSolution(episode).steps.enumerated().map { "\($0 + 1): \($1)" }
                 return episode.isComplete ? KnownResponse(lines.joined(separator: "\n"), verdict: episode.verdict) : nil

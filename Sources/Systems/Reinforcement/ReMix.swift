@@ -180,28 +180,36 @@ extension ReMix: Studied {
                 quantity: .meanAt8, curves: [StudyQuantity("reward", title: "mean reward of training episodes")],
                 notes: [
                     "The study does not show the paper's saving of 30 to 450 times, which compares with other models' published runs.",
-                    "All arms have the same learning rate. ReMix takes 25 optimiser steps, GRPO 12 or 24, so a GRPO with a higher rate "
-                        + "might close the gap.",
+                    "All arms have the same learning rate. ReMix takes 25 optimiser steps, and GRPO 12 or 24.",
                     "ReMix mixes for two generations, and is on-policy in the third.",
-                ], seeds: 3
-            ).comparing("remix", with: "grpo", "naive reuse"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.039, isOtherDesign: true)
+            ).comparing("remix", with: "grpo", "naive reuse").addingSeeds(upTo: 16),
+            tuning: RateTuning("grpo"),
             on: .translation.with { ($0.end, $0.curve, $0.quickGenerations, $0.atEnd) = ((150, 8), (10, 4), 3, { _, _ in }) },
             criteria: [
+                .baselineLearns("grpo", on: "mean@8"),
                 .learns("remix", on: "mean@8"),
                 .exceeds("beats GRPO at equal episodes", "remix", over: "grpo", on: "mean@8", weight: .core),
                 .holdsUp("needs half the episodes", "remix", against: "grpo twice as long", on: "mean@8", within: 0.02, weight: .core),
                 .exceeds("the centred clip pays", "remix", over: "naive reuse", on: "mean@8", weight: .reported),
             ]
-        ) { track in
+        ) { track, learningRate in
             let (steps, problems) = (track.scale.pick(4, quick: 1), track.scale.pick(16, quick: 4))
             // Two generations sample 10 of a batch's 16 problems, so five batches cost as much as four of GRPO.
             func mixing(_ settings: inout Settings) {
                 (settings.steps, settings.mixedSteps, settings.problemsPerStep) = (steps + 1, 2 * (steps + 1), problems)
+                settings.learningRate = learningRate
             }
             return [
-                track.base, try track.arm("grpo", nil, GRPO.self) { ($0.steps, $0.problemsPerStep) = (steps, problems) },
+                track.base,
+                try track.arm("grpo", nil, GRPO.self) {
+                    $0.steps = steps
+                    $0.problemsPerStep = problems
+                    $0.learningRate = learningRate
+                },
                 try track.arm("grpo twice as long", "GRPO on twice the episodes", GRPO.self, budget: .own(because: "it is the target")) {
                     ($0.steps, $0.problemsPerStep) = (2 * steps, problems)
+                    $0.learningRate = learningRate
                 },
                 try track.arm("naive reuse", "the same replay, clipped around 1 and without a KL penalty", ReMix.self) {
                     mixing(&$0)

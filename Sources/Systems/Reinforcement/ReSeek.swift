@@ -134,9 +134,11 @@ extension ReSeek: Studied {
                     "'judging' is the mean of the shares of right judgements of useful and of useless results; chance is 0.5. 'in_form' "
                         + "is the share of episodes that answer with the object of their last result.",
                 ],
-                seeds: 3
-            ).comparing("reseek", with: "outcome only"),
+                seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.017, isOtherDesign: true)
+            ).comparing("reseek", with: "outcome only").addingSeeds(upTo: 16),
+            tuning: RateTuning("outcome only", among: [1e-4, 2e-4, 4e-4]),
             criteria: [
+                .baselineLearns("outcome only", on: "accuracy"),
                 .isPositive("answers from its results", "base", on: "in_form", above: 0.7, weight: .presupposed),
                 .isPositive("judges better than chance", "base", on: "judging", above: 0.5, weight: .presupposed),
                 .exceeds("beats the outcome alone", "reseek", over: "outcome only", on: "accuracy", weight: .core),
@@ -144,9 +146,11 @@ extension ReSeek: Studied {
                 .learns("reseek", on: "accuracy"),
                 .exceeds("judges better", "reseek", over: "outcome only", on: "judging", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let own = Settings().with {
-                ($0.steps, $0.problemsPerStep, $0.learningRate) = (scale.pick(10, quick: 1), scale.pick(12, quick: 2), 2e-4)
+                $0.steps = scale.pick(10, quick: 1)
+                $0.problemsPerStep = scale.pick(12, quick: 2)
+                $0.learningRate = learningRate
             }
             func arm(_ name: String, _ summary: String, _ settings: Settings, generations: Int = 1) throws -> StudyArm {
                 try .onFacts(.search, name, summary, ReSeek.self, settings, generations: generations, scale) {
@@ -154,7 +158,7 @@ extension ReSeek: Studied {
                 }
             }
             return [
-                try arm("base", "the model after the prelude", own, generations: 0),
+                try arm("base", "the model after the prelude", Settings(), generations: 0),
                 try arm(
                     "outcome only", "judgements earn nothing",
                     own.with { ($0.judgementReward, $0.acceptancePenalty, $0.rejectionPenalty) = (0, 0, 0) }),

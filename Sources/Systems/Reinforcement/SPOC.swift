@@ -139,25 +139,33 @@ extension SPOC: Studied {
                         + "can be checked against the question.",
                     RestartTask.note, "'taught right' is 'right' after Pair-SFT, before reinforcement learning.",
                     "'one turn' gets more batches in place of Pair-SFT; the tokens of both arms are in the record.",
-                ], seeds: 4
-            ).comparing("spoc", with: "one turn"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.066, isOtherDesign: true)
+            ).comparing("spoc", with: "one turn").addingSeeds(upTo: 16),
+            tuning: RateTuning("one turn", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
+                .baselineLearns("one turn", on: "right"),
                 .isPositive("judges better than chance", "spoc", on: "check", weight: .presupposed),
+                .learns("spoc", on: "right"),
                 .isPositive("corrects", "spoc", on: "gain", weight: .core),
                 .exceeds("beats one turn", "spoc", over: "one turn", on: "right", weight: .core),
                 .exceedsWithin("rewards add to Pair-SFT", "spoc", "right", over: "taught right", weight: .required),
                 .isPositive("beats a vote at equal tokens", "spoc", on: "lead", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let (task, measured) = (RestartTask(base: CountdownFamily(), levels: [1], room: 100), scale.pick(120, quick: 6))
             let spoc = Settings().with {
-                ($0.pairProblems, $0.pairLearningRate) = (scale.pick(500, quick: 8), 5e-4)
+                $0.pairProblems = scale.pick(2000, quick: 8)
+                $0.pairLearningRate = 5e-4
                 ($0.steps, $0.problemsPerStep) = (scale.pick(8, quick: 1), scale.pick(16, quick: 4))
             }
             let single = Settings().with {
-                ($0.pairProblems, $0.steps, $0.problemsPerStep) = (0, scale.pick(48, quick: 2), spoc.problemsPerStep)
+                $0.pairProblems = 0
+                $0.steps = scale.pick(120, quick: 2)
+                $0.problemsPerStep = spoc.problemsPerStep
+                $0.learningRate = learningRate
             }
             return [
+                task.baseArm(scale, problems: measured),
                 try task.arm(
                     "one turn", "RLOO on single solutions", SPOC.self, single, scale, budget: .own(because: "it has no Pair-SFT"),
                     problems: measured),

@@ -134,8 +134,8 @@ extension AutoEvolve: Studied {
                     "Each of three tasks has chains of two operations with two of the operators +, - and *. A plan lists operators, and "
                         + "the model writes an operation out only if it is listed. Only the result is judged.",
                     "First plans are taught without faults, so only the model's own faults are left to refine.",
-                ], seeds: 4
-            ).comparing("auto-evolve", with: "base"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.05)
+            ).comparing("auto-evolve", with: "base").addingSeeds(upTo: 32),
             criteria: [
                 .isPositive("follows plans", "auto-evolve", on: "follows plans", above: 0.8, weight: .presupposed),
                 .exceedsWithin(

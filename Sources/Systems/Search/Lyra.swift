@@ -60,8 +60,8 @@ struct LyraStudy: StandaloneStudy {
                 "'Tools alone' applies the same repairs to the sum of the numbers in their order, without a model.",
                 "All arms use one model that was taught to answer after an error message, so intervals leave out the variation of that "
                     + "training. In the study of Self-Debug, such a model did not gain from the message.",
-            ], seeds: 4
-        ).comparing("lyra", with: "new samples")
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.019)
+        ).comparing("lyra", with: "new samples").addingSeeds(upTo: 16)
     }
 
     var criteria: [StudyCriterion] {

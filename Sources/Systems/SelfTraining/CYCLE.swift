@@ -164,23 +164,29 @@ extension CYCLE: Studied {
                         + "of the game are its tests. One rate of masking is tried.",
                     "'lead' is the accuracy after two attempts minus that of new samples under the same check, at equal tokens.",
                     "'copied' is the share of greedy second attempts that repeat the first; the other figures are sampled.",
-                ], seeds: 4
-            ).comparing("masked repair", with: "one shot", orTheir: ["first", "new samples"]),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.029, isOtherDesign: true)
+            ).comparing("masked repair", with: "one shot", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            tuning: RateTuning("one shot", among: [1e-4, 3e-4, 1e-3]),
             criteria: [
+                .baselineLearns("one shot", on: "last"),
+                .learns("masked repair", on: "last"),
                 .exceeds("refines better", "masked repair", over: "one shot", on: "last", weight: .core),
                 .holdsUp("keeps the first attempt", "masked repair", against: "one shot", on: "first", within: 0.05, weight: .required),
                 .exceeds("masking reduces copying", "repair", over: "masked repair", on: "copied", weight: .required),
                 .exceeds("masking helps", "masked repair", over: "repair", on: "last", weight: .core),
                 .isPositive("beats new samples", "masked repair", on: "lead", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             guard let rules = CountdownFamily().questionCheck else { preconditionFailure("countdown has rules") }
             let arms = RepairArms(
-                task: AttemptsTask(CountdownFamily(), count: 2, feedback: .tests(rules)), levels: [1], problems: scale.pick(200, quick: 6)
+                task: AttemptsTask(CountdownFamily(), count: 2, feedback: .tests(rules)), levels: [1], problems: scale.pick(500, quick: 6)
             ) { episodes, _ in ["copied": copyRate(of: episodes)] }
             let cycle = Settings().with {
-                ($0.steps, $0.problemsPerStep, $0.samplesPerProblem) = (scale.pick(20, quick: 2), 16, 2)
-                ($0.sequencesPerStep, $0.learningRate) = (48, 5e-4)
+                $0.steps = scale.pick(40, quick: 2)
+                $0.problemsPerStep = 16
+                $0.samplesPerProblem = 2
+                $0.sequencesPerStep = 48
+                $0.learningRate = learningRate
             }
             let direct = SFT.Settings().with {
                 ($0.problems, $0.steps, $0.sequencesPerStep) = (cycle.steps * 36, cycle.steps, 36)
@@ -188,6 +194,7 @@ extension CYCLE: Studied {
             }
             let reason = "drafts are sampled only for repairs"
             return [
+                arms.base,
                 try arms.arm("one shot", "learns about as many given answers, all direct", SFT.self, direct, because: reason),
                 try arms.arm("repair", "learns repairs of whole drafts", CYCLE.self, cycle.with { $0.maskRate = 0 }, because: reason),
                 try arms.arm("masked repair", "learns repairs of masked drafts", CYCLE.self, cycle, because: reason),

@@ -208,31 +208,36 @@ extension FourHabits: Studied {
                 departures: ["Single habits, an empty thought and pretraining with habits are not run."], units: RestartTask.units,
                 quantity: StudyQuantity("right", title: "right answers to sealed problems"), curves: [],
                 notes: [
-                    "The study does not show what long reinforcement learning makes of habits: it has 6 steps where the paper has 250, so "
-                        + "priming decides most of the result, and wrong ends have little time to recover.",
+                    "The study does not show what long reinforcement learning makes of habits: it has 30 steps where the paper has 250, so "
+                        + "wrong ends have little time to recover.",
                     "Countdown, level 1; traces are assembled from the model's own samples.", RestartTask.note,
-                    "The draw ran twice with the same seeds and verdict: the first run judged attempts together with their checks, which "
-                        + "falsified 'first', 'gain', 'check' and 'lead'.",
-                ], seeds: 3
-            ).comparing("habits", with: "filler"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.089, isOtherDesign: true)
+            ).comparing("habits", with: "filler").addingSeeds(upTo: 8),
+            tuning: RateTuning("filler", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
+                .baselineLearns("filler", on: "right"),
                 .isPositive("backtracks", "habits", on: "restarted", weight: .presupposed),
+                .learns("habits", on: "right"),
                 .exceeds("habits beat filler", "habits", over: "filler", on: "right", weight: .core),
                 .holdsUp("wrong ends prime as well", "wrong ends", against: "habits", on: "right", within: 0.05, weight: .core),
                 .isPositive("checks tell right from wrong", "habits", on: "check", weight: .reported),
                 .isPositive("beats a vote at equal tokens", "habits", on: "lead", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let task = RestartTask(base: CountdownFamily(), levels: [1], room: 140)
+            let measured = scale.pick(200, quick: 6)
             func arm(_ name: String, _ summary: String, _ traces: Traces) throws -> StudyArm {
                 let settings = Settings().with {
                     ($0.traces, $0.primingProblems, $0.primingEpochs, $0.primingLearningRate) = (traces, scale.pick(400, quick: 8), 2, 5e-4)
-                    ($0.steps, $0.problemsPerStep) = (scale.pick(6, quick: 1), scale.pick(12, quick: 4))
+                    $0.steps = scale.pick(30, quick: 1)
+                    $0.problemsPerStep = scale.pick(12, quick: 4)
+                    $0.learningRate = learningRate
                 }
                 let budget = StudyArm.Budget.own(because: "all arms sample equally many responses, whose length priming decides")
-                return try task.arm(name, summary, FourHabits.self, settings, scale, budget: budget, problems: scale.pick(100, quick: 6))
+                return try task.arm(name, summary, FourHabits.self, settings, scale, budget: budget, problems: measured)
             }
             return [
+                task.baseArm(scale, problems: measured),
                 try arm("filler", "primed with dots before right answers", .filler),
                 try arm("habits", "primed with checks and restarts that end right", .right),
                 try arm("wrong ends", "primed with checks and restarts that end wrong", .wrong),

@@ -90,24 +90,33 @@ extension ISC: Studied {
                 notes: [
                     "The study does not show doubts in words or questions of knowledge: the task is 'choice', levels 1 and 2.",
                     RestartTask.note, "'plain' learns the same right answers without the wrong ones and without the mark.",
-                ], seeds: 4
-            ).comparing("isc", with: "plain"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.043, isOtherDesign: true)
+            ).comparing("isc", with: "plain").addingSeeds(upTo: 16),
+            tuning: RateTuning("plain", among: [5e-5, 1.5e-4, 5e-4]),
             criteria: [
+                .baselineLearns("plain", on: "right"),
                 .isPositive("takes answers back", "isc", on: "restarted", weight: .presupposed),
+                .learns("isc", on: "right"),
                 .isPositive("corrects", "isc", on: "gain", weight: .core),
                 .isPositive("doubts wrong answers more", "isc", on: "check", weight: .required),
                 .exceeds("masking keeps the first answer", "isc", over: "unmasked", on: "first", weight: .core),
                 .exceeds("beats plain fine-tuning", "isc", over: "plain", on: "right", weight: .reported),
                 .isPositive("beats a vote at equal tokens", "isc", on: "lead", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let task = RestartTask(base: ChoiceFamily(), levels: [1, 2], room: 48)
-            func arm(_ name: String, _ summary: String, _ use: WrongAnswers) throws -> StudyArm {
-                let settings = Settings().with { ($0.problems, $0.learningRate, $0.wrongAnswers) = (scale.pick(300, quick: 8), 5e-4, use) }
-                return try task.arm(name, summary, ISC.self, settings, scale, budget: .equal, problems: scale.pick(200, quick: 6))
+            let measured = scale.pick(200, quick: 6)
+            func arm(_ name: String, _ summary: String, _ use: WrongAnswers, rate: Float = 5e-4) throws -> StudyArm {
+                let settings = Settings().with {
+                    $0.problems = scale.pick(600, quick: 8)
+                    $0.learningRate = rate
+                    $0.wrongAnswers = use
+                }
+                return try task.arm(name, summary, ISC.self, settings, scale, budget: .equal, problems: measured)
             }
             return [
-                try arm("plain", "learns right answers alone", .dropped),
+                task.baseArm(scale, problems: measured),
+                try arm("plain", "learns right answers alone", .dropped, rate: learningRate),
                 try arm("unmasked", "learns wrong answers, marks and repairs", .learned),
                 try arm("isc", "learns marks and repairs after masked wrong answers", .masked),
             ]

@@ -217,27 +217,38 @@ extension LeDex: Studied {
                         + "only that its derivation breaks the rules, and learns to say which one, as the verifier does.",
                     "'explained' is the share of greedy repairs whose explanation is exactly the verifier's message on the draft.",
                     "'lead' is the accuracy after two attempts minus that of new samples under the same check, at equal tokens.",
-                ], seeds: 4
-            ).comparing("with reinforcement", with: "repair", orTheir: ["first", "new samples"]),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.081, isOtherDesign: true)
+            ).comparing("with reinforcement", with: "repair", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            tuning: RateTuning("repair", among: [1e-4, 3e-4, 1e-3]),
             criteria: [
+                .baselineLearns("repair", on: "last"),
                 .isPositive("can explain", "explained", on: "explained", above: 0.25, weight: .presupposed),
+                .learns("with reinforcement", on: "last"),
                 .exceeds("explaining helps", "explained", over: "repair", on: "last", weight: .core),
                 .exceeds("reinforcement helps", "with reinforcement", over: "explained", on: "last", weight: .core),
                 .exceeds("explanations improve", "with reinforcement", over: "explained", on: "explained", weight: .reported),
                 .isPositive("beats new samples", "with reinforcement", on: "lead", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let task = AttemptsTask(LongerResponses(base: CountdownFamily(), tokens: 32), count: 2, feedback: .verdict)
-            let arms = RepairArms(task: task, levels: [1], problems: scale.pick(150, quick: 6)) {
+            let arms = RepairArms(task: task, levels: [1], problems: scale.pick(300, quick: 6)) {
                 ["explained": explainedShare(of: $0, by: $1)]
             }
             let explained = Settings().with {
-                ($0.problems, $0.explanations, $0.learningRate, $0.reinforcementSteps) = (scale.pick(260, quick: 12), .verifier, 1e-3, 0)
+                $0.problems = scale.pick(800, quick: 12)
+                $0.explanations = .verifier
+                $0.learningRate = 1e-3
+                $0.reinforcementSteps = 0
+            }
+            let plain = explained.with {
+                $0.explanations = .none
+                $0.learningRate = learningRate
             }
             let reinforced = explained.with { $0.reinforcementSteps = scale.pick(6, quick: 1) }
             let reason = "reinforcement samples beyond the drafts that all arms share"
             return [
-                try arms.arm("repair", "learns plain repairs", LeDex.self, explained.with { $0.explanations = .none }, because: reason),
+                arms.base,
+                try arms.arm("repair", "learns plain repairs", LeDex.self, plain, because: reason),
                 try arms.arm("explained", "learns to explain, then to repair", LeDex.self, explained, because: reason),
                 try arms.arm("with reinforcement", "the same, then reinforcement of both parts", LeDex.self, reinforced, because: reason),
             ]

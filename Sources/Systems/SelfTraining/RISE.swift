@@ -173,9 +173,12 @@ extension RISE: Studied {
                         + "every first attempt is followed by a neutral request, in training too, and the last attempt counts.",
                     "Attempts are sampled at temperature 1. 'new samples' is a majority vote of an arm's single answers at the tokens "
                         + "that its attempts take.",
-                ], seeds: 4
-            ).comparing("rise", with: "one turn", orTheir: ["first", "new samples"]),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.023, isOtherDesign: true)
+            ).comparing("rise", with: "one turn", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            tuning: RateTuning("one turn", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
+                .baselineLearns("one turn", on: "last"),
+                .learns("rise", on: "last"),
                 .isPositive("later attempts improve", "rise", on: "gain", weight: .required),
                 .exceeds("gains more than one turn", "rise", over: "one turn", on: "gain", weight: .core),
                 .holdsUp("keeps the first attempt", "rise", against: "one turn", on: "first", within: 0.05, weight: .required),
@@ -186,11 +189,14 @@ extension RISE: Studied {
                     zip(try results.values("last", of: "rise"), try results.values("new samples", of: "one turn")).map { $0 - $1 }
                 },
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = RepairArms(
-                task: AttemptsTask(ArithmeticFamily(), count: 2, feedback: .neutral), levels: [1, 2], problems: scale.pick(200, quick: 6))
+                task: AttemptsTask(ArithmeticFamily(), count: 2, feedback: .neutral), levels: [1, 2], problems: scale.pick(500, quick: 6))
             let rise = Settings().with {
-                ($0.problems, $0.trainedAttempts, $0.candidates, $0.learningRate) = (scale.pick(240, quick: 6), 2, 4, 3e-4)
+                $0.problems = scale.pick(240, quick: 6)
+                $0.trainedAttempts = 2
+                $0.candidates = 4
+                $0.learningRate = learningRate
             }
             let single = ExpertIteration.Settings().with {
                 ($0.problems, $0.samplesPerProblem) = (rise.problems, 1 + rise.candidates)
@@ -198,6 +204,7 @@ extension RISE: Studied {
             }
             let reason = "both sample equally many responses, whose lengths may differ"
             return [
+                arms.base,
                 try arms.arm("one turn", "learns its right single answers", ExpertIteration.self, single, because: reason),
                 try arms.arm("rise", "learns two turns, with the best of four", RISE.self, rise, because: reason),
             ]

@@ -137,10 +137,13 @@ extension S3cMath: Studied {
                     "The study does not show long solutions in words. The first draw had no prelude, and the base, which has never seen a "
                         + "bracket, did not learn to write the mark.", StepCorrectionArms.preludeNote,
                     "There are no reflections in words, and no step is judged by continuations.", StepCorrectionArms.note,
-                ], seeds: 4, draw: 1
-            ).comparing("s3c-math", with: "imitation"),
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.119, isOtherDesign: true)
+            ).comparing("s3c-math", with: "imitation").addingSeeds(upTo: 16),
+            tuning: RateTuning("imitation", among: [5e-5, 1.5e-4, 5e-4]),
             criteria: [
+                .baselineLearns("imitation", on: "right"),
                 StepCorrectionArms.writesMarks,
+                .learns("s3c-math", on: "right"),
                 .exceeds("recovers from wrong steps", "s3c-math", over: "imitation", on: "recovery", weight: .core),
                 .isPositive("tells wrong from right", "s3c-math", on: "detection", weight: .required),
                 .exceeds("beats imitation", "s3c-math", over: "imitation", on: "right", weight: .core),
@@ -148,14 +151,15 @@ extension S3cMath: Studied {
                 .exceeds("recovers from natural errors", "s3c-math", over: "imitation", on: "natural recovery", weight: .reported),
                 StepCorrectionArms.beatsVote("s3c-math", of: "imitation"),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = StepCorrectionArms(scale: scale, knowsMarks: true)
             let masked = Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.correctedShare, $0.alternatives) = (scale.pick(1200, quick: 12), 1, 0.8, 6)
                 ($0.reflects, $0.epochs, $0.learningRate) = (false, 1, 5e-4)
             }
             return [
-                try arms.imitation(problems: masked.problems, like: masked),
+                arms.base,
+                try arms.imitation(problems: masked.problems, like: masked.with { $0.learningRate = learningRate }),
                 try arms.arm("unmasked", "learns the wrong steps too", Self.self, masked.with { $0.masks = false }),
                 try arms.arm("s3c-math", "learns to take back masked wrong steps", Self.self, masked),
             ]

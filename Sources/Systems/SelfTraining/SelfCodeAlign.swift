@@ -168,18 +168,22 @@ extension SelfCodeAlign: Studied {
                     "A chain of arithmetic, level 2, is the task, and recomputing each line is its test, which misses lines that do not "
                         + "belong to the chain. A copy of the base is taught to write chains.",
                     "'right labels' is the share of the learned solutions that the verifier accepts.",
-                ], seeds: 4
-            ).comparing("filtered", with: "unfiltered"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.04, isOtherDesign: true)
+            ).comparing("filtered", with: "unfiltered").addingSeeds(upTo: 16),
+            tuning: RateTuning("unfiltered", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .exceeds("tests select", "filtered", over: "unfiltered", on: "right labels", weight: .core),
                 .exceeds("filtered data teach more", "filtered", over: "unfiltered", on: "mean@8", weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let (family, levels, count) = (ArithmeticFamily(), [2], scale.pick(150, quick: 4))
             let filtered = Settings().with { ($0.tasks, $0.lessons, $0.samplesPerTask) = scale.pick((300, 400, 6), quick: (8, 16, 2)) }
             return [("unfiltered", "learns any solution of each task", false), ("filtered", "learns one that passes its test", true)].map {
                 name, summary, filters in
-                let settings = filtered.with { $0.filters = filters }
+                let settings = filtered.with {
+                    $0.filters = filters
+                    $0.learningRate = learningRate
+                }
                 return StudyArm(name, summary, settings: StudyArm.text(of: settings, in: Self.self, besides: ["problems": "\(count)"])) {
                     bench in
                     var measurements = Measurements()

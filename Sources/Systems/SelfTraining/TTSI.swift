@@ -70,8 +70,8 @@ struct TTSIStudy: StandaloneStudy {
                 "The teacher is a program that changes one digit and solves the new chain; it never solves the question.",
                 "The arm 'vote' has as many responses as decide whether the others are unsure, and so fewer tokens than they have.",
                 "'adapted' is the share of questions that got an adapter, 'right labels' that of its examples which are right.",
-            ], seeds: 4
-        ).comparing("if unsure", with: "vote")
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.05, isOtherDesign: true)
+        ).comparing("if unsure", with: "vote").addingSeeds(upTo: 16)
     }
 
     var criteria: [StudyCriterion] {
@@ -95,7 +95,7 @@ struct TTSIStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        let count = scale.pick(80, quick: 3)
+        let count = scale.pick(120, quick: 3)
         let own = TTSI.Settings().with { ($0.problems, $0.learningRate) = (3, 1e-3) }
         func arm(_ name: String, _ summary: String, _ settings: TTSI.Settings?, isTaught: Bool = false) -> StudyArm {
             var text = Dictionary(uniqueKeysWithValues: SettingsTree(defaults: settings ?? own).keys.map { ("solver." + $0.key, $0.value) })

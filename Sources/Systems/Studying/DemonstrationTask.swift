@@ -19,12 +19,13 @@ struct DemonstrationTask: TaskFamily {
         let card = TaskCard(
             slug: slug, summary: "Reply as the demonstrator does.", levels: [TaskLevel(1, "all")], defaultLevels: [1],
             maximumResponseTokens: 48)
+        @Sendable func size(_ scale: StudyScale) -> Int { scale.pick(count, quick: 16) }
         return Prelude(
-            levels: [], task: { DemonstrationTask(card: card, count: $0.pick(count, quick: 16), demonstration: demonstration) },
+            levels: [], task: { DemonstrationTask(card: card, count: size($0), demonstration: demonstration) },
             by: { scale in
                 let settings = Teacher.Settings().with {
                     $0.source = .given
-                    $0.problems = scale.pick(count, quick: 16)
+                    $0.problems = size(scale)
                     $0.epochs = scale.pick(epochs, quick: 1)
                     $0.sequencesPerStep = 16
                     $0.learningRate = 1e-3

@@ -21,7 +21,7 @@ struct RateTuning: Sendable {
     }
 
     /// The arms at the best rate; one whose settings do not depend on the rate stays as it is.
-    fileprivate func arms(
+    func arms(
         of card: StudyCard, _ scale: StudyScale, from makeArms: (StudyScale, Float) throws -> [StudyArm]
     ) throws -> [StudyArm] {
         // The runner recognises finished work by its quick form.
@@ -43,15 +43,30 @@ struct RateTuning: Sendable {
     }
 }
 
+extension StudyCard {
+    /// The card of a study whose baseline is tuned.
+    func tuned(by tuning: RateTuning) -> StudyCard {
+        var card = self
+        card.baselineTuning = tuning.text
+        card.tunedBaseline = tuning.baseline
+        return card
+    }
+}
+
 extension ComparisonStudy {
     /// A study whose arms are made for a scale and a learning rate.
     init(
-        _ card: StudyCard, tuning: RateTuning, criteria: [StudyCriterion],
+        _ card: StudyCard, tuning: RateTuning, isThesis: Bool = false, criteria: [StudyCriterion],
         arms: @escaping @Sendable (StudyScale, _ learningRate: Float) throws -> [StudyArm]
     ) {
-        var described = card
-        described.baselineTuning = tuning.text
-        described.tunedBaseline = tuning.baseline
-        self.init(described, criteria: criteria) { try tuning.arms(of: card, $0, from: arms) }
+        self.init(card.tuned(by: tuning), isThesis: isThesis, criteria: criteria) { try tuning.arms(of: card, $0, from: arms) }
+    }
+
+    /// The same on a track.
+    init(
+        _ card: StudyCard, tuning: RateTuning, on track: StudyTrack, criteria: [StudyCriterion],
+        arms: @escaping @Sendable (StudyTrackArms, _ learningRate: Float) throws -> [StudyArm]
+    ) {
+        self.init(card, tuning: tuning, criteria: criteria) { try arms(StudyTrackArms(track: track, scale: $0), $1) }
     }
 }

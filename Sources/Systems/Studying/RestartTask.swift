@@ -37,13 +37,24 @@ struct RestartTask: WrappingTask {
         train: (@Sendable (StudyBench, () async throws -> Measurements) async throws -> Measurements)? = nil
     ) throws -> StudyArm {
         try settings.validate()
-        let course = ["task": card.slug, "levels": "\(levels)", "room": "\(room)", "measured": "\(count)"]
-        return StudyArm(name, summary, budget: budget, settings: StudyArm.text(of: settings, in: recipe, besides: course)) { bench in
+        let text = StudyArm.text(of: settings, in: recipe, besides: course(problems: count))
+        return StudyArm(name, summary, budget: budget, settings: text) { bench in
             let problems = try bench.problems(count, of: self, levels: levels)
             if let train { return try await train(bench) { try await measurements(on: problems, bench: bench) } }
             try await bench.train(R(settings: settings), on: self, levels: levels, generations: 1)
             return try await measurements(on: problems, bench: bench)
         }.after(MarkSpelling.prelude, scale)
+    }
+
+    /// The model after the prelude, measured likewise.
+    func baseArm(_ scale: StudyScale, problems count: Int) -> StudyArm {
+        StudyArm.untrained(settings: course(problems: count)) {
+            try await measurements(on: try $0.problems(count, of: self, levels: levels), bench: $0)
+        }.after(MarkSpelling.prelude, scale)
+    }
+
+    private func course(problems count: Int) -> [String: String] {
+        ["task": card.slug, "levels": "\(levels)", "room": "\(room)", "measured": "\(count)"]
     }
 
     private func measurements(on problems: [Problem], bench: StudyBench) async throws -> Measurements {

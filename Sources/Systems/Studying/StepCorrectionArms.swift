@@ -55,7 +55,7 @@ struct StepCorrectionArms: Sendable {
 
     /// The model before an arm's training.
     var base: StudyArm {
-        let arm = StudyArm("base", "the model before its training", budget: .own(because: "it does not train"), settings: course) { bench in
+        let arm = StudyArm.untrained(settings: course) { bench in
             var measurements = Measurements()
             try await measureAnswers(to: try bench.problems(count, of: task, levels: Self.levels), on: bench, into: &measurements)
             return measurements

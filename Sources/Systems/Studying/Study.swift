@@ -81,6 +81,11 @@ public struct StudyArm: Sendable {
         self.settings = settings
         self.run = run
     }
+
+    /// The arm `base`, which only measures.
+    static func untrained(settings: [String: String], run: @escaping @Sendable (StudyBench) async throws -> Measurements) -> StudyArm {
+        StudyArm("base", "the model before its training", budget: .own(because: "it does not train"), settings: settings, run: run)
+    }
 }
 
 /// The size at which a study is run.
