@@ -74,11 +74,11 @@ struct SystemGuideTests {
         #expect(loss.inWords == "lost to sft: −2.4 points [−4.2, −0.4], 500 rows, 1 seed")
     }
 
-    @Test("a system whose card's command lost is not recommended, unless it gives up accuracy on purpose")
+    @Test("a system whose card's command lost is not recommended, unless it won a tuned comparison or gives up accuracy on purpose")
     func lostCommands() throws {
         let losers = Set(try Self.figures("commands").filter { $0.standing == "loses to" }.map(\.system))
-        // aspl saves labels: it loses to sft on all answers, and wins with equally many.
-        #expect(losers.intersection(Self.goals.flatMap(\.recommended)) == ["aspl", "fair-one-sided"])
+        let recommended = Self.goals.flatMap(\.recommended).filter { RecordedLeads.bySlug[$0]?.wins != true }
+        #expect(losers.intersection(recommended) == ["fair-one-sided"])
     }
 
     @Test("advice has the first command, and the systems with their verdicts and commands")

@@ -196,8 +196,8 @@ extension Advice {
     /// The way to distinguish them depends on the verifier: a model or a program may judge rows that have no answer to try it with.
     static func nothingAccepted(_ file: TaskFile) -> String {
         if file.harness != nil {
-            return "no episode succeeded, and a run learns only from some that do: read them in the report, give some rows a recorded "
-                + "'episode' and run sft first, or take another model"
+            return "no episode succeeded, and a run learns only from some that do: read them in the report; raise --max-turns if they "
+                + "were not over, give some rows a recorded 'episode' and run sft first, or take another model"
         }
         let card = (VerifierName(file.verifier)?.kind ?? CommandRowVerifier.self).card
         let verdicts = card.judge == .rules ? "" : "; the run's report shows its verdicts on some responses"

@@ -87,27 +87,36 @@ final class PendingJudging: WrappingTask {
         var sizes: [String] = []
         for split in Split.allCases {
             guard let fewest = demand.counts[split]?.fewest else { continue }
-            let (count, name) = (task.count(split), split == .train ? "training" : split.rawValue)
-            if count < fewest, split == .sealed, !source.settings.preferences.isEmpty {
-                throw BadInput(
-                    "'\(source.settings.preferences.shown)' gives \(counted(count, "case")) for the final test, which needs \(fewest); "
-                        + "add preferences, and with --test add them for the prompts of that file")
-            }
-            if count < fewest { throw shortage(count, of: fewest, in: name, among: responses.filter { $0.problem.split == split }) }
-            sizes.append("\(count) \(name)")
+            let count = task.count(split)
+            if count < fewest { throw shortage(count, of: fewest, in: split, among: responses.filter { $0.problem.split == split }) }
+            sizes.append("\(count) \(name(of: split))")
         }
         environment.notify("note: the cases to judge are \(sizes.joined(separator: ", ")); half of them have either truth")
         state.withLock { $0.task = task }
     }
 
-    private func shortage(_ count: Int, of fewest: Int, in split: String, among responses: [JudgedResponses]) -> BadInput {
+    private func name(of split: Split) -> String { split == .train ? "training" : split.rawValue }
+
+    private func shortage(_ count: Int, of fewest: Int, in split: Split, among responses: [JudgedResponses]) -> BadInput {
+        if split == .sealed && !source.settings.preferences.isEmpty {
+            return BadInput(
+                "'\(source.settings.preferences.shown)' gives \(counted(count, "case")) for the final test, which needs \(fewest); "
+                    + "add preferences, and with --test add them for the prompts of that file")
+        }
         func problems(_ isCorrect: Bool) -> Int { responses.count { $0.responses.contains { $0.isCorrect == isCorrect } } }
+        if !source.settings.feedback.isEmpty {
+            return BadInput(
+                "the predictor has \(count) \(name(of: split)) \(plural("case", count)) and needs \(fewest): of "
+                    + "\(counted(responses.count, "problem")), \(problems(true)) have a retry that repaired a wrong attempt and "
+                    + "\(problems(false)) one that failed; add rows or time, or name a model that uses feedback with --responder MODEL")
+        }
         let remedy =
             source.needsResponder
             ? "add rows, or name a model that solves some problems and fails at others with --responder MODEL or --from RUN" : "add rows"
         return BadInput(
-            "--judging found \(count) \(split) \(plural("case", count)) and needs \(fewest): of \(counted(responses.count, "problem")), "
-                + "\(problems(true)) have a right response and \(problems(false)) a wrong one; \(remedy)")
+            "--judging found \(count) \(name(of: split)) \(plural("case", count)) and needs \(fewest): "
+                + "of \(counted(responses.count, "problem")), \(problems(true)) have a right response and \(problems(false)) a wrong one; "
+                + remedy)
     }
 }
 

@@ -33,11 +33,13 @@ struct ResponseSource: Sendable {
             throw BadInput("\(file.file.shown) has no row with 'chosen' and 'rejected' to compare; add --set judging.question=verdict")
         }
         if let note = file.note { programs.environment.notify(note) }
-        // A job splits its rows in its own way.
-        let splits = Dictionary(((task.rows as? JobTask)?.problems ?? []).map { ($0.id, $0.split) }) { first, _ in first }
+        // A job splits its rows in its own way, and trims their prompts.
+        let rows = (task.rows as? JobTask)?.problems ?? []
+        let splits = Dictionary(rows.map { ($0.prompt.withoutOuterSpace, $0.split) }) { first, _ in first }
         let level = task.family.card.defaultLevels.first ?? 1
         preferences = [JudgedResponses](file.preferences) {
-            Problem(id: $0.id, task: $0.task, prompt: $0.prompt, reference: "", level: level, split: splits[$0.id] ?? $0.split)
+            let split = splits[$0.prompt.withoutOuterSpace] ?? $0.split
+            return Problem(id: $0.id, task: $0.task, prompt: $0.prompt, reference: "", level: level, split: split)
         }
     }
 

@@ -51,7 +51,9 @@ public struct SEC: Recipe {
 
     public var taskNeeds: [TaskNeed] { [.levels] }
 
-    public func remedy(without need: TaskNeed) -> String? { "name several with --level, give the rows a field 'level', or take grpo" }
+    public func remedy(without need: TaskNeed) -> String? {
+        "name several with --level, give the rows a field 'level' and leave out --test and --kind, which ignore it, or take grpo"
+    }
 
     /// All levels that have training problems, unless the user names some or the task's own choice will do.
     public func taskDefaults(on family: any TaskFamily, levels: [Int]) -> [TaskDefault] {
