@@ -78,6 +78,8 @@ def write_labels(tasks: Path, folder: Path) -> None:
     (folder / "factors.json").write_text(json.dumps(factors), encoding="utf-8")
     executable(folder / "check.py", "known_labels", "check", *labels)
     executable(folder / "fix.py", "known_labels", "repairs", *labels)
+    write_rows(folder / "requests.jsonl", [{"prompt": row["prompt"]} for row in others[TESTED_ROWS:]])
+    executable(folder / "nearest.py", "nearest_label", *(str(folder.resolve() / name) for name in ("my.jsonl", "test.jsonl")))
 
 
 LABELLING = CardJob(

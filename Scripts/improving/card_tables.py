@@ -117,7 +117,7 @@ SWING_UP = CardJob(
     "The goal is a return of −400 in 100 steps of Gymnasium's Pendulum. The general table has 100 episodes, of which 90 are random, and "
     "the small one has a good episode.",
     write_pendulum_actions,
-    replacements={".csv": ".jsonl"},
+    replacements={".csv": ".jsonl", "./env.py": "./env.py --max-turns 100"},
 )
 CART = CardJob("cart", "The environment is Gymnasium's CartPole.", write_cart)
 DIABETES = CardJob("diabetes", "The table is the diabetes data of Efron et al. 2004.", write_diabetes)

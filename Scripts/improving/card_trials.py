@@ -34,6 +34,8 @@ class CardTrial:
     analysed_rows: int = 100
     # Whether it trains a judge. Its cases are sampled, so the run chooses their number.
     is_judge: bool = False
+    # Whether the final test reads the job's file. `--test` ignores levels, so a curriculum is tested on a tenth of its own rows.
+    has_test_file: bool = True
     # Changes to the commands that the job's do not cover.
     replacements: tuple[tuple[str, str], ...] = ()
     # Further options of its run that leave the task as it is, and that the plain methods do not get.
@@ -53,7 +55,8 @@ class CardTrial:
             return f"{command} --problems {self.analysed_rows}" if command.startswith(("eval ", "study ")) else command
         if self.is_judge:
             return command.replace("--time 20m", f"--time {self.minutes}m")
-        command = command.replace("--time 20m", f"--time {self.minutes}m --test test.jsonl")
+        test = " --test test.jsonl" if self.has_test_file else ""
+        command = command.replace("--time 20m", f"--time {self.minutes}m{test}")
         return f"{command} --set evaluation.sealedProblems={self.tested_rows or self.job.tested_rows} {self.own_options}".rstrip()
 
     @property
@@ -80,13 +83,17 @@ TRIALS = [
         LABELLING,
         """dpo kto sppo nft remix spear raft copg b-star online-rlhf upo scl score confidence-critique r2se sharpening evol-rl tsr
         ssr-zero internal-consistency slim directional-preference pit srpo eva agent0 c2-evo
-        auto-evolve droc onereward misevolution infinite-lr reward-ranker""",
+        auto-evolve droc onereward misevolution infinite-lr""",
     ),
-    *each(LABELLING, "amft agentgym self-reinforce cream psec list aspl", reads_answers=True),
-    *each(LABELLING, "evopresent self-rationalization surgical-feedback", is_judge=True),
+    *each(LABELLING, "amft agentgym self-reinforce cream list aspl", reads_answers=True),
+    *each(LABELLING, "evopresent self-rationalization", is_judge=True),
+    CardTrial("surgical-feedback", card_agents.STEPS, is_judge=True),
     CardTrial("spct", LABELLING, is_judge=True, replacements=((" --preferences pairs.jsonl", ""),)),
     *each(LABELLING, "evolve evoscale xland", tested_rows=50),
     CardTrial("rise-recursive", LABELLING, replacements=(("--attempts 5", "--attempts 2"),)),
+    CardTrial("psec", LABELLING, (0, 1, 2), reads_answers=True, tested_rows=100),
+    CardTrial("reward-ranker", LABELLING, (0, 1)),
+    CardTrial("self-redteam", LABELLING, replacements=(("judge:TEACHER --rubric rubric.txt", "./nearest.py --maximum-tokens 32"),)),
     CardTrial("rlccf", LABELLING, (1,)),
     CardTrial("comas", LABELLING, (1,)),
     *each(LABELLING, "chemagent rain se-agent iterative-deepening cyberv srgen lyra"),
@@ -95,14 +102,17 @@ TRIALS = [
     CardTrial("imbue", LABELLING, replacements=(("serve", "eval --task my.jsonl --verifier label"),)),
     *each(LABELLING, "p-true criticbench correctbench realcritic generation-vs-choice rlg behavioural-science"),
     *each(card_sums.WORKED, "lemma math-critique rise-errors"),
-    *each(card_agents.STEPS, "alphallm m-star mcts-dpo per-step-dpo rest-mcts four-habits isc spoc"),
-    CardTrial("sec", card_agents.STEPS, replacements=(("my.jsonl", "levels.jsonl"),)),
+    *each(card_agents.STEPS, "alphallm m-star mcts-dpo per-step-dpo rest-mcts four-habits spoc"),
+    CardTrial("isc", card_agents.STEPS, reads_answers=True),
+    CardTrial("sec", card_agents.STEPS, replacements=(("my.jsonl", "levels.jsonl"),), has_test_file=False),
     CardTrial("spc", card_sums.WORKED, (0, 1), analysed_rows=50),
     CardTrial("self", LABELLING, (1,), tested_rows=50),
     CardTrial("editscore", LABELLING, replacements=(("my.jsonl", "given.jsonl --rubric rubric.txt"),)),
     CardTrial("feedback-markov", LABELLING),
     *each(card_sums.WORKED, "s3c-math self-sampled-solutions supercorrect", reads_answers=True),
-    *each(card_sums.CALLS, "agent0-vl anyprefer cosc smart", tested_rows=30),
+    *each(card_sums.CALLS, "agent0-vl cosc smart", tested_rows=30),
+    # With the options in the order of the other cards, it shares their plain run.
+    CardTrial("anyprefer", card_sums.CALLS, tested_rows=30, replacements=((" --tools python", ""), ("--model", "--tools python --model"))),
     *each(card_sums.PROGRAMS, "ledex self-code-align self-debug", analysed_rows=50),
     CardTrial("cycle", card_sums.PROGRAMS, reads_answers=True),
     *each(card_agents.MENU, "agent-r agentevolver cradle gui-reflection next-search rlhs ui-genie"),
@@ -114,7 +124,7 @@ TRIALS = [
         card_agents.MENU,
         replacements=((" --task goals.jsonl --env CMD", ""), ("--model", "--task my.jsonl --maximum-tokens 32 --env ./env.py --model")),
     ),
-    CardTrial("reseek", card_agents.DOCUMENTS),
+    CardTrial("reseek", card_agents.DOCUMENTS, minutes=8),
     CardTrial("symagent", card_agents.GRAPH, minutes=8),
     *each(card_tables.DIGITS, "uer"),
     *each(card_tables.DRIFTING_DIGITS, "homeostatic"),

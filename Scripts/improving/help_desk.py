@@ -8,8 +8,9 @@ import os
 import re
 import sys
 from dataclasses import dataclass
-from http.client import HTTPConnection
 from typing import Any
+
+from .serving import post
 
 COMPLAINTS = ("pending", "declined", "fee")
 # The labels of BANKING77 for each service, in the order of the complaints.
@@ -68,10 +69,9 @@ def serve_environment() -> None:
 
 
 def chat(messages: list[Reply]) -> str:
-    server = HTTPConnection(os.environ["OPENAI_BASE_URL"].split("/")[2])
-    headers = {"Authorization": "Bearer " + os.environ["OPENAI_API_KEY"], "Content-Type": "application/json"}
-    server.request("POST", "/v1/chat/completions", json.dumps({"model": "clerk", "messages": messages}), headers)
-    return json.load(server.getresponse())["choices"][0]["message"]["content"] or ""
+    address = os.environ["OPENAI_BASE_URL"].split("/")[2]
+    reply = post(address, "chat/completions", {"model": "clerk", "messages": messages}, os.environ["OPENAI_API_KEY"])
+    return reply["choices"][0]["message"]["content"] or ""
 
 
 def play_agent() -> None:

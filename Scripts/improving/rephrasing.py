@@ -1,20 +1,11 @@
 """Simulated users of a served model, who call a wrong label wrong and then ask again in the words of the right one."""
 
-import json
-import urllib.request
-
 from .jobs import Row
+from .serving import post
 
 MESSAGES = 30
 # A rewrite needs the evidence of three users.
 USERS = 3
-
-
-def post(address: str, route: str, body: Row) -> Row:
-    request = urllib.request.Request(f"http://{address}/v1/{route}", json.dumps(body).encode(), {"Content-Type": "application/json"})
-    with urllib.request.urlopen(request) as response:
-        reply: Row = json.load(response)
-    return reply
 
 
 def is_answered(address: str, user: str, message: str, label: str) -> bool:

@@ -1,10 +1,13 @@
-"""Serves a trained model for the time of a measurement."""
+"""Serves a trained model for the time of a measurement, and sends requests to it."""
 
 import contextlib
+import http.client
+import json
 import subprocess
 import urllib.parse
 from collections.abc import Iterator
 from pathlib import Path
+from typing import Any
 
 
 def served(program: str, store: Path, name: str) -> contextlib.AbstractContextManager[str]:
@@ -23,3 +26,14 @@ def listening(words: list[str], folder: Path | None = None) -> Iterator[str]:
             yield urllib.parse.urlsplit(line[line.index("http://") :]).netloc
         finally:
             server.terminate()
+
+
+def post(address: str, route: str, body: dict[str, Any], key: str | None = None) -> dict[str, Any]:
+    """The reply of the server at a host and port; an error ends the program."""
+    headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {key}"} if key else {})
+    with contextlib.closing(http.client.HTTPConnection(address)) as connection:
+        connection.request("POST", f"/v1/{route}", json.dumps(body), headers)
+        reply: dict[str, Any] = json.load(connection.getresponse())
+    if "error" in reply:
+        raise SystemExit(f"error: the server refused a request to {route}: {reply['error']}")
+    return reply

@@ -5,8 +5,6 @@ All arms learn the same rows in the same order. No test file is read, and no clo
 # mypy: disable-error-code="import-not-found"
 
 import argparse
-import contextlib
-import http.client
 import json
 import subprocess
 import tempfile
@@ -18,7 +16,7 @@ from transformers import AutoTokenizer
 
 from .jobs import JOBS, Job, Row, read_rows
 from .scoring import interval
-from .serving import served
+from .serving import post, served
 
 INSTRUCTION = "Answer."
 VALIDATION_TOKENS = 8_000
@@ -77,11 +75,7 @@ class Trial:
         prompt = self.tokenizer.encode(self.tokenizer.apply_chat_template(messages, add_generation_prompt=True, tokenize=False))
         answer = self.tokenizer.encode(row[self.job.answer].strip()) + [self.tokenizer.eos_token_id]
         body = {"model": "model", "prompt": prompt + answer, "max_tokens": 0, "echo": True, "logprobs": 0}
-        with contextlib.closing(http.client.HTTPConnection(address)) as connection:
-            connection.request("POST", "/v1/completions", json.dumps(body), {"Content-Type": "application/json"})
-            reply = json.load(connection.getresponse())
-        if "error" in reply:
-            raise SystemExit(f"error: the server refused a validation row: {reply['error']}")
+        reply = post(address, "completions", body)
         return round(-sum(reply["choices"][0]["logprobs"]["token_logprobs"][len(prompt) :]), 3), len(answer)
 
 
