@@ -33,7 +33,9 @@ def post(address: str, route: str, body: dict[str, Any], key: str | None = None)
     headers = {"Content-Type": "application/json"} | ({"Authorization": f"Bearer {key}"} if key else {})
     with contextlib.closing(http.client.HTTPConnection(address)) as connection:
         connection.request("POST", f"/v1/{route}", json.dumps(body), headers)
-        reply: dict[str, Any] = json.load(connection.getresponse())
-    if "error" in reply:
-        raise SystemExit(f"error: the server refused a request to {route}: {reply['error']}")
+        response = connection.getresponse()
+        text = response.read().decode()
+    if response.status != http.HTTPStatus.OK:
+        raise SystemExit(f"error: the server refused a request to {route}: {text}")
+    reply: dict[str, Any] = json.loads(text)
     return reply

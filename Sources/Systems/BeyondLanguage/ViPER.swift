@@ -133,7 +133,7 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
                 + "The reward, the F1 score of the named cells, and the filter of the data are reconstructed.",
             "Edits are drawn at random; in the paper the model proposes them.",
             "Two of the three measured tasks are those of the stages, so the second stage is favoured; 'captions' is practised by none.",
-            "All arms take 80 steps on twelve exercises each.",
+            "All arms take 80 steps on twelve exercises each, at one learning rate.",
         ] + PictureArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.016, isOtherDesign: true)
     ).comparing("viper", with: "imitation").addingSeeds(upTo: 16).tuned(by: Self.tuning)
 
@@ -159,7 +159,7 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
                     $0.problems = scale.pick(1200, quick: 4)
                     $0.steps = scale.pick(40, quick: 1)
                     $0.problemsPerStep = scale.pick(12, quick: 2)
-                    if imitates { $0.learningRate = learningRate }
+                    $0.learningRate = learningRate
                 }
             }
             return try arms.arm(name, summary, ViPER.self, generations, on: .caption, because: "steps and exercises are equal instead")

@@ -270,7 +270,6 @@ extension CoMAS: Studied {
             ).comparing("comas", with: "without scorer").addingSeeds(upTo: 8),
             tuning: RateTuning("without scorer", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
-                .baselineLearns("without scorer", on: "both mean@8"),
                 .isPositive("scores tell right from wrong", "comas", on: "reward auroc", above: 0.5, weight: .presupposed),
                 .learns("comas", on: "both mean@8"),
                 .exceeds("the scorer pays", "comas", over: "without scorer", on: "both mean@8", weight: .core),

@@ -220,7 +220,12 @@ extension SelfRationalization: Studied {
                     return try await figures(on: task.cases(.sealed), bench)
                 }
             }
-            let paired = Settings().with { ($0.seeds.cases, $0.problems, $0.samplesPerProblem) = (0, problems, 6) }
+            let paired = Settings().with {
+                $0.seeds.cases = 0
+                $0.problems = problems
+                $0.samplesPerProblem = 6
+                $0.learningRate = learningRate
+            }
             let best = ExpertIteration.Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.keptPerProblem) = (problems, 6, 2)
                 $0.sequencesPerStep = paired.sequencesPerStep

@@ -157,10 +157,11 @@ extension SPOC: Studied {
                 $0.pairProblems = scale.pick(2000, quick: 8)
                 $0.pairLearningRate = 5e-4
                 ($0.steps, $0.problemsPerStep) = (scale.pick(8, quick: 1), scale.pick(16, quick: 4))
+                $0.learningRate = learningRate
             }
             let single = Settings().with {
                 $0.pairProblems = 0
-                $0.steps = scale.pick(120, quick: 2)
+                $0.steps = scale.pick(140, quick: 2)
                 $0.problemsPerStep = spoc.problemsPerStep
                 $0.learningRate = learningRate
             }

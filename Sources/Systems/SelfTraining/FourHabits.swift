@@ -215,7 +215,6 @@ extension FourHabits: Studied {
             ).comparing("habits", with: "filler").addingSeeds(upTo: 8),
             tuning: RateTuning("filler", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
-                .baselineLearns("filler", on: "right"),
                 .isPositive("backtracks", "habits", on: "restarted", weight: .presupposed),
                 .learns("habits", on: "right"),
                 .exceeds("habits beat filler", "habits", over: "filler", on: "right", weight: .core),

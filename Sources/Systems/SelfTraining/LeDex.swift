@@ -219,7 +219,7 @@ extension LeDex: Studied {
                     "'lead' is the accuracy after two attempts minus that of new samples under the same check, at equal tokens.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.081, isOtherDesign: true)
             ).comparing("with reinforcement", with: "repair", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
-            tuning: RateTuning("repair", among: [1e-4, 3e-4, 1e-3]),
+            tuning: RateTuning("repair", among: [2.5e-4, 5e-4, 1e-3]),
             criteria: [
                 .baselineLearns("repair", on: "last"),
                 .isPositive("can explain", "explained", on: "explained", above: 0.25, weight: .presupposed),
@@ -237,13 +237,10 @@ extension LeDex: Studied {
             let explained = Settings().with {
                 $0.problems = scale.pick(800, quick: 12)
                 $0.explanations = .verifier
-                $0.learningRate = 1e-3
+                $0.learningRate = learningRate
                 $0.reinforcementSteps = 0
             }
-            let plain = explained.with {
-                $0.explanations = .none
-                $0.learningRate = learningRate
-            }
+            let plain = explained.with { $0.explanations = .none }
             let reinforced = explained.with { $0.reinforcementSteps = scale.pick(6, quick: 1) }
             let reason = "reinforcement samples beyond the drafts that all arms share"
             return [

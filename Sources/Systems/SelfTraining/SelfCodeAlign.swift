@@ -182,7 +182,7 @@ extension SelfCodeAlign: Studied {
                 name, summary, filters in
                 let settings = filtered.with {
                     $0.filters = filters
-                    $0.learningRate = learningRate
+                    if !filters { $0.learningRate = learningRate }
                 }
                 return StudyArm(name, summary, settings: StudyArm.text(of: settings, in: Self.self, besides: ["problems": "\(count)"])) {
                     bench in
