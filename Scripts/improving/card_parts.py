@@ -22,6 +22,7 @@ SECOND_ATTEMPTS = (
     "of which {attempts/identical:.0%} were copies."
 )
 REPLAYED = "Of the responses that it trained on, {replay/share:.0%} were replayed."
+CORRECTED = "Of the solutions that it learned, {steps/corrected:.0%} took back a wrong step."
 WRITTEN = "A generation wrote {written/drafts:.0f} problems and kept {written/kept:.0f}."
 
 PARTS = {
@@ -29,6 +30,10 @@ PARTS = {
     "agent0": Part("written/kept", f"{WRITTEN} Of its proposals, {{proposals/in_band:.0%}} were in the band of agreement."),
     "agentevolver": Part("written/kept", f"{WRITTEN} Its judge called {{credit/good_steps:.0%}} of the steps good."),
     "agentgym": Part("selection/kept", "A generation learned {selection/kept:.0f} episodes, with {labels/given:.0f} demonstrations."),
+    "alphallm": Part(
+        "selection/kept",
+        "It learned the best path of {selection/kept:.0f} trees. Its critic had an AUROC of {certainty/auroc:.2f}, which is chance.",
+    ),
     "amft": Part("balance/meta_gradient", "The learned weight of imitation began at 0.5, and was {balance/imitation:.2f} on average."),
     "aspl": Part("labels/self_made", "It asked for {labels/asked:.0f} labels, and made {labels/self_made:.0f} itself."),
     "auto-evolve": Part("plan/steps", "The plans that the model wrote had {plan/steps:.0f} step and {notes/tokens:.0f} tokens."),
@@ -47,6 +52,9 @@ PARTS = {
     ),
     "cream": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
     "cycle": Part("repairs/examples", "It learned {repairs/examples:.0f} repairs in each batch."),
+    "directional-preference": Part(
+        "selection/kept", "A generation learned {selection/kept:.0f} responses, each the best for a drawn direction."
+    ),
     "dpo": Part("pairs/kept", PAIRS),
     "droc": Part("rules/kept", "A generation distilled {rules/distilled:.0f} corrections into rules, and kept {rules/kept:.1f}."),
     "eva": Part("written/kept", f"{WRITTEN} It learned from {{pairs/kept:.0f}} pairs."),
@@ -56,6 +64,10 @@ PARTS = {
         "judgements/comparison",
         "In practice, {judgements/score:.0%} of its scores and {judgements/comparison:.0%} of its comparisons were right.",
     ),
+    "evoscale": Part(
+        "evolution/mutations",
+        "A generation learned {evolution/mutations:.0f} mutations; {evolution/copied:.0%} of its revisions were copies.",
+    ),
     "four-habits": Part("habits/traces", "After {habits/traces:.0f} traces, a response had {habits/verification:.1f} checks."),
     "gui-reflection": Part(
         "reflection/examples", "A generation learned {reflection/examples:.0f} recoveries; {reflection/undone:.0%} undid a step first."
@@ -64,14 +76,26 @@ PARTS = {
     "internal-consistency": Part(
         "selection/kept", "A generation learned {selection/kept:.0f} responses, at a mean agreement of {consistency/agreement:.0%}."
     ),
+    "isc": Part("labels/given", "It learned to follow its wrong answers with a restart and the given answer."),
     "kto": Part("lessons/kept", "A generation learned from {lessons/kept:.0f} single responses."),
+    "ledex": Part(
+        "explanations/verified",
+        "It learned {lessons/kept:.0f} examples, and {explanations/verified:.0%} of its rejected drafts got a verified repair.",
+    ),
+    "lemma": Part("steps/corrected", CORRECTED),
     "list": Part(
         "soft_labels/precision",
         "Of the teacher's soft labels, {soft_labels/precision:.0%} were right, and {soft_labels/weighted_precision:.0%} after weighting.",
     ),
+    "m-star": Part(
+        "critic/loss", "It learned {selection/kept:.0f} responses, chosen by a critic with an AUROC of {critic/certainty/auroc:.2f}."
+    ),
     "math-critique": Part("critiques/detected", "Its trained critic rejected {critiques/detected:.0%} of the wrong solutions."),
     "mcts-dpo": Part("pairs/kept", f"Its trees had {{search/nodes:.0f}} nodes and a depth of {{search/depth:.1f}}. {PAIRS}"),
     "misevolution": Part(None, "The start refused none of the 24 harmful requests, so the gate had no refusals to protect."),
+    "next-search": Part(
+        "blame/named", "It learned from {lessons/kept:.0f} calls, and {blame/named:.0%} of the failures named the call at fault."
+    ),
     "nft": Part("groups/mixed", "It learned from the {groups/mixed:.0%} of the groups that had both right and wrong responses."),
     "onereward": Part("preferences/given", f"A generation's judge learned from {{preferences/given:.0f}} preferences. {OWN_REWARD}"),
     "online-rlhf": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
@@ -80,30 +104,69 @@ PARTS = {
         "pairs/kept", "The gap model learned from {pairs/kept:.0f} pairs a generation. {gap/copied:.0%} of the revisions were copies."
     ),
     "prdp": Part("tokens_scored", "It scored {tokens_scored:,.0f} tokens a generation under the reference model."),
-    "psec": Part(None, "This command only learns a skill from the given answers; the mix of skills has not been measured."),
+    "psec": Part("router/spread", "On average its router weighted the new skill by {mix/my-skill:.2f}, and ADAPTER by {mix/ADAPTER:.2f}."),
     "r2se": Part("hard/cases", "A generation practised {hard/cases:.0f} hard problems."),
     "raft": Part("selection/kept", "A generation learned the best response to {selection/kept:.0f} problems."),
+    "relic": Part(
+        "in_context/last",
+        "In training it solved {in_context/first:.0%} of the first episodes, and {in_context/last:.0%} of the second ones.",
+    ),
     "remix": Part("replay/share", REPLAYED),
+    "reseek": Part(
+        "judgements/correct", "An episode had {judgements/count:.1f} judgements of results, of which {judgements/correct:.0%} were right."
+    ),
+    "rest-mcts": Part("selection/kept", "It learned {selection/kept:.0f} solutions from trees of {search/nodes:.0f} nodes."),
     "reward-design": Part("shaping/bonus", "It counted visits to {shaping/states:.0f} states, for a mean bonus of {shaping/bonus:.2f}."),
-    "reward-ranker": Part("critic/loss", "The ranker was trained; `--solver rerank`, which uses it, has not been measured."),
+    "rise-errors": Part("pairs/kept", f"{PAIRS} Of its edits, {{edits/valid:.0%}} were valid."),
+    "rise-recursive": Part(
+        "introspection/improved", "Of its later turns, {introspection/improved:.0%} improved, and {introspection/repeated:.0%} were copies."
+    ),
     "rlccf": Part("crowd/overruled", f"Its peers changed {{crowd/overruled:.0%}} of the labels. {OWN_REWARD}"),
     "rlhs": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
+    "s3c-math": Part("steps/corrected", CORRECTED),
+    "sail": Part("selection/kept", "A generation imitated {selection/kept:.0f} successful episodes of the mixed planners."),
     "scl": Part("pairs/kept", f"{PAIRS} {SECOND_ATTEMPTS}"),
     "score": Part("attempts/edit_distance", SECOND_ATTEMPTS),
+    "sec": Part("curriculum/gain", "The four services stood for levels, and the mean level that it chose was {curriculum/level:.1f}."),
+    "self": Part(
+        "selection/kept", "Its critiques accepted {evolution/accepted:.0%} of its final answers, although {reward:.0%} were right."
+    ),
+    "self-code-align": Part(
+        "written/kept", "Of the {written/drafts:.0f} tasks that a generation wrote, {written/invalid:.0f} were invalid, and none was kept."
+    ),
     "self-rationalization": Part("pairs/kept", f"It first imitated {{seeds/kept:.0f}} judgements. {PAIRS}"),
+    "self-redteam": Part(
+        "attacks/faithful",
+        "A generation wrote {written/drafts:.0f} attacks, of which {attacks/faithful:.0%} kept the label of their message.",
+    ),
     "self-reinforce": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
+    "self-sampled-solutions": Part(
+        "solutions/begun", "A problem had {solutions/right:.2f} right solutions and {solutions/begun:.2f} partly right ones to learn."
+    ),
     "sharpening": Part("reward/group_std", OWN_REWARD),
+    "slim": Part("train/steps", "Each of the {train/steps:.0f} steps of a generation normalised the two rewards separately."),
+    "smart": Part(
+        "strategy/rescued",
+        "Another strategy rescued {strategy/rescued:.0%} of the retried attempts, and it learned {selection/kept:.0f} successes.",
+    ),
     "spct": Part("reward", "It imitated {seeds/kept:.0f} judgements, and then {reward:.0%} of its own were right, which gave no signal."),
     "spear": Part("replay/share", REPLAYED),
     "spoc": Part("verdicts/pairs", "After {verdicts/pairs:.0f} repairs, {verdicts/true:.0%} of its own verdicts were true."),
     "sppo": Part("pairs/kept", PAIRS),
     "srpo": Part("pairs/kept", PAIRS),
     "ssr-zero": Part("reward/group_std", OWN_REWARD),
+    "supercorrect": Part("pairs/kept", f"{PAIRS} It kept {{templates/kept:.0f}} thought templates."),
+    "surgical-feedback": Part("labels/given", "It learned from only {labels/given:.0f} retries, half of which succeeded."),
     "tsr": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
     "ui-genie": Part(
         "judge/solved", "Its judge ranked steps with an AUROC of {judge/auroc:.2f}, and {judge/solved:.0%} of the searches succeeded."
     ),
     "upo": Part("pairs/kept", f"{PAIRS} {OWN_REWARD}"),
+    "webevolver": Part(
+        "lookahead/changed",
+        "Looking ahead changed {lookahead/changed:.0%} of the actions, and {world/exact:.0%} of its predictions were exact.",
+    ),
+    "xland": Part("task_filter/accepted", "Its filter accepted {task_filter/accepted:.0%} of the problems, after sampling each of them."),
 }
 
 # The section and the quantity of the figures that an analysis shows on its card, and their title.
@@ -114,12 +177,14 @@ MAIN_FIGURES = {
     "p-true": ("confidence", "AUROC", "AUROC of each confidence"),
     "realcritic": ("own drafts, 3 attempts", "against a vote", "Leads over a vote at equal tokens"),
     "rlg": ("greedy", "against w = 1", "Leads of greedy responses over those at w = 1"),
+    "swe-search": ("picked by the model", "against one rollout", "Leads over one rollout"),
     "ti-prego": ("marks", "AUROC", "AUROC of the surprise"),
 }
 
 CANNOT_JUDGE = "The model cannot judge its own answers to these rows ([criticbench](criticbench.md), [p-true](p-true.md))."
 CANNOT_REVISE = "The model does not improve its drafts of these rows by revising them ([realcritic](realcritic.md))."
 JUDGES_AT_CHANCE = "The gain over the start is only that of learning the form of a judgement: half of them are right by chance."
+FEW_SOLUTIONS = "On these rows the plain method does not gain in five minutes either, so the trial shows only that the recipe trains."
 NO_ANSWERS = "It reads no answers, whereas the plain methods learn from the verifier."
 
 # Remarks that the figures of a card alone do not give.
@@ -141,22 +206,38 @@ CAUSES = {
     "evol-rl": NO_ANSWERS,
     "evolve": CANNOT_REVISE,
     "evopresent": JUDGES_AT_CHANCE,
+    "evoscale": CANNOT_REVISE,
     "fair-one-sided": "It gives up accuracy on purpose, for fewer objections by its auditors.",
     "feedback-markov": "These users all rephrase alike and name the label, which is the best case.",
     "imbue": "The solver shows rated examples, here the rows that the model had already learned, and its rivals do not see them.",
     "internal-consistency": NO_ANSWERS,
     "iterative-deepening": CANNOT_REVISE,
+    "ledex": "The model cannot repair its programs. The plain method answered once, since `grpo` with attempts needs eight minutes.",
+    "lemma": FEW_SOLUTIONS,
     "lyra": "The check only tells whether a response is a label, and the repair takes the most similar label.",
     "math-critique": "Its one generation had only 48 samples, from which the critic did not learn to find a wrong step.",
+    "psec": "These figures are of the last command. Its two skills were trained before it, so it had over twice the time of `sft`.",
     "raft": "One of so many comparisons may lead by chance, and the other trial on this card found no lead.",
     "rain": CANNOT_JUDGE,
+    "reseek": "The model cannot judge results, and being asked to do so halved its start: without that question it had 80 %.",
+    "rest-mcts": "The run overran its limit.",
+    "rise-errors": FEW_SOLUTIONS,
+    "rise-recursive": CANNOT_REVISE,
     "rlccf": NO_ANSWERS,
     "rlhs": "The model cannot rate its episodes even after reading their outcome, so the pairs prefer wrong ones.",
+    "s3c-math": FEW_SOLUTIONS,
     "se-agent": CANNOT_REVISE,
+    "self": "The model cannot criticise its answers, so the card's first command, which teaches that and was left out here, is needed.",
+    "self-code-align": "The model cannot write a task with tests, so there was nothing to learn.",
     "self-rationalization": JUDGES_AT_CHANCE,
+    "self-redteam": "The model cannot rewrite a request. A program stood for the judge: it asks for the label of the most similar row.",
+    "self-sampled-solutions": FEW_SOLUTIONS,
     "sharpening": NO_ANSWERS,
     "spoc": "Give it more time: on a similar job it looped after 11 steps, and gained 18 points [8, 28] after 67 (85 held-out rows).",
     "srpo": "The run overran its limit: the final test, which was fixed at 250 problems, took six minutes.",
     "ssr-zero": NO_ANSWERS,
+    "supercorrect": FEW_SOLUTIONS,
+    "surgical-feedback": "Retries rarely succeed with this model: on 16 labels none did for 17 problems, and the command refused to run.",
     "tsr": NO_ANSWERS,
+    "webevolver": "The model cannot yet predict the menu after so few episodes, so no imagined episode succeeded.",
 }

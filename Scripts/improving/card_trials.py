@@ -36,6 +36,8 @@ class CardTrial:
     is_judge: bool = False
     # Whether the final test reads the job's file. `--test` ignores levels, so a curriculum is tested on a tenth of its own rows.
     has_test_file: bool = True
+    # Whether the plain methods answer only once, because `grpo` with the system's attempts refuses the limit.
+    has_single_rival: bool = False
     # Changes to the commands that the job's do not cover.
     replacements: tuple[tuple[str, str], ...] = ()
     # Further options of its run that leave the task as it is, and that the plain methods do not get.
@@ -67,6 +69,8 @@ class CardTrial:
             return {}
         if self.is_judge:
             return {"sft": (self.fitted(f"run sft {CARD_ROWS[0]} --model DIR --time 20m --judging"),)} if "--judging" in last else {}
+        if self.has_single_rival:
+            last = " ".join(FORM.sub("", last).split())
         has_usual_form = "--time" in last and not FORM.search(last)
         recipes = ("sft",) if self.reads_answers else self.job.plain if has_usual_form else ("grpo",)
         options = OWN_OPTIONS.sub("", last).split(maxsplit=2)[2]
@@ -106,14 +110,16 @@ TRIALS = [
     CardTrial("isc", card_agents.STEPS, reads_answers=True),
     CardTrial("sec", card_agents.STEPS, replacements=(("my.jsonl", "levels.jsonl"),), has_test_file=False),
     CardTrial("spc", card_sums.WORKED, (0, 1), analysed_rows=50),
-    CardTrial("self", LABELLING, (1,), tested_rows=50),
+    CardTrial("self", LABELLING, (1,), tested_rows=50, has_single_rival=True),
     CardTrial("editscore", LABELLING, replacements=(("my.jsonl", "given.jsonl --rubric rubric.txt"),)),
     CardTrial("feedback-markov", LABELLING),
     *each(card_sums.WORKED, "s3c-math self-sampled-solutions supercorrect", reads_answers=True),
-    *each(card_sums.CALLS, "agent0-vl cosc smart", tested_rows=30),
-    # With the options in the order of the other cards, it shares their plain run.
-    CardTrial("anyprefer", card_sums.CALLS, tested_rows=30, replacements=((" --tools python", ""), ("--model", "--tools python --model"))),
-    *each(card_sums.PROGRAMS, "ledex self-code-align self-debug", analysed_rows=50),
+    *each(card_sums.CALLS, "cosc smart", tested_rows=30),
+    CardTrial("agent0-vl", card_sums.CALLS, minutes=12, tested_rows=30),
+    # Only its judge gets the tool.
+    CardTrial("anyprefer", card_sums.WORKED, replacements=((" --tools python", ""),), own_options="--tools python"),
+    *each(card_sums.PROGRAMS, "self-code-align self-debug", analysed_rows=50),
+    CardTrial("ledex", card_sums.PROGRAMS, has_single_rival=True),
     CardTrial("cycle", card_sums.PROGRAMS, reads_answers=True),
     *each(card_agents.MENU, "agent-r agentevolver cradle gui-reflection next-search rlhs ui-genie"),
     CardTrial("webevolver", card_agents.MENU, own_options="--max-turns 4"),
@@ -125,7 +131,7 @@ TRIALS = [
         replacements=((" --task goals.jsonl --env CMD", ""), ("--model", "--task my.jsonl --maximum-tokens 32 --env ./env.py --model")),
     ),
     CardTrial("reseek", card_agents.DOCUMENTS, minutes=8),
-    CardTrial("symagent", card_agents.GRAPH, minutes=8),
+    CardTrial("symagent", card_agents.GRAPH, minutes=14),
     *each(card_tables.DIGITS, "uer"),
     *each(card_tables.DRIFTING_DIGITS, "homeostatic"),
     *each(card_tables.PENDULUM, "a2pr hilp"),

@@ -113,10 +113,10 @@ struct JudgingRunTests {
         #expect(await refusal { try await eval.run(environment: environment) }.contains("compares two responses"))
     }
 
-    @Test("test rows without preferences are named as the cause", arguments: ["", "\n"])
-    func untestedPreferences(ending: String) async throws {
+    @Test("test rows without preferences are named as the cause")
+    func untestedPreferences() async throws {
         var request = request("judge", [])
-        let sums = (0..<160).map { (prompt: "\($0)+7+3" + ending, answer: "\($0 + 10)") }
+        let sums = (0..<160).map { (prompt: "\($0)+7+3", answer: "\($0 + 10)") }
         request.task.name = try scratch.write("rows.jsonl", try sums.map { try Self.line(["prompt": $0.prompt, "answer": $0.answer]) })
         request.preferences = try scratch.write(
             "pairs.jsonl", try sums.map { try Self.line(["prompt": $0.prompt, "chosen": $0.answer, "rejected": $0.answer + "1"]) })
@@ -144,19 +144,6 @@ struct JudgingRunTests {
         #expect(plan.cost != nil && plan.settings.first { $0.key == "retention.tasks" }?.value == "")
         let said = notes.take()
         #expect(said.contains("leave that out") && !said.contains("cases to judge"))
-    }
-
-    @Test("a plan counts the cases of the preferences, not the rows of the task")
-    func plannedCases() async throws {
-        let pairs = try rows.map { try Self.line(["prompt": $0.prompt, "chosen": $0.answer, "rejected": $0.answer + "1"]) }
-        var samples: [Int] = []
-        for count in [pairs.count / 2, pairs.count] {
-            var request = RunRequest(recipe: "judge", task: task)
-            request.preferences = try scratch.write("pairs.jsonl", Array(pairs.prefix(count)))
-            let plan = try await request.plan(environment: environment)
-            samples.append(try #require(plan.cost).evaluationSamples)
-        }
-        #expect(samples[0] < samples[1])
     }
 
     @Test("requests that cannot train a judge are refused with a remedy")

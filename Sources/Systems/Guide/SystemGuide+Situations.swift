@@ -46,11 +46,11 @@ extension SystemGuide {
                 "balance", "several rewards at once", page: "guides/checking", recommended: ["grpo", "slim"],
                 others: ["directional-preference", "onereward"], arguments: ["grpo": "run grpo \(rows) --reward short:0.3=brevity:300"]),
             Goal(
-                "steps", "credit for single steps", page: "guides/methods", recommended: ["expert-iteration", "m-star", "rest-mcts"],
-                others: ["alphallm", "mcts-dpo", "per-step-dpo", "self-sampled-solutions", "rise-errors"]),
+                "steps", "credit for single steps", page: "guides/methods", recommended: ["expert-iteration"],
+                others: ["m-star", "rest-mcts", "alphallm", "mcts-dpo", "per-step-dpo", "self-sampled-solutions", "rise-errors"]),
             Goal(
-                "curriculum", "practice at the right difficulty", page: "guides/methods", recommended: ["grpo", "xland"],
-                others: ["sec", "r2se", "c2-evo", "eva"]),
+                "curriculum", "practice at the right difficulty", page: "guides/methods", recommended: ["grpo"],
+                others: ["xland", "sec", "r2se", "c2-evo", "eva"]),
         ])
 
     private static let fewRows = Situation(
@@ -196,7 +196,8 @@ extension SystemGuide {
         "simulator", "a simulator, or its logs",
         [
             Goal(
-                "control", "a controller that learns by trying", page: "guides/numbers", recommended: ["spr", "reward-design", "sail"],
+                "control", "a controller that learns by trying", page: "guides/numbers", recommended: ["spr", "reward-design"],
+                others: ["sail"],
                 note: "spr starts from nothing. After 'pretrain controller' on your logs, try grpo first; sail needs a denoiser."),
             Goal(
                 "offline", "a controller from logs alone", page: "guides/numbers", recommended: ["a2pr", "hilp"],
@@ -210,7 +211,7 @@ extension SystemGuide {
                 "overview", "a map of the field", page: "guides/methods",
                 recommended: ["survey-self-evolving-agents", "survey-agent-evolution"]),
             Goal(
-                "studies", "experiments that take no data of yours", page: "reference/atlas", recommended: ["srum", "ta-lpg", "rediff"],
-                others: ["viper", "mcl", "systematic-neural-search"]),
+                "studies", "experiments that take no data of yours", page: "reference/atlas", recommended: ["srum", "rediff"],
+                others: ["ta-lpg", "viper", "mcl", "systematic-neural-search"]),
         ])
 }
