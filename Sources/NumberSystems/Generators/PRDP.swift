@@ -142,9 +142,9 @@ struct PRDPStudy: NumberSystem {
                     + "inherits its rate, and all distances are from the optimum at 0.1.",
                 "The distance is the total variation, over the eight dots and the rest of the plane, from the base model's samples "
                     + "weighted by exp(reward / β). A denoiser cannot move its first noise, so 0 is out of reach.",
-            ], seeds: 6, draw: 1, pilot: StudyPilot(.undecided, shows: 0.014, isOtherDesign: true),
+            ], seeds: 6, draw: 2, pilot: StudyPilot(.partly, shows: 0.007, others: ["distance": 0.04]),
             baselineTuning: "GRPO and PRDP each tried the rates 3e-4, 1e-3 and 3e-3 on another seed; the last gave both the most reward."
-        ).comparing("weak penalty", with: "grpo")
+        ).comparing("weak penalty", with: "grpo").addingSeeds(upTo: 24)
     }
 
     var criteria: [StudyCriterion] {

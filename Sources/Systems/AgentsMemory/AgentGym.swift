@@ -118,8 +118,9 @@ extension AgentGym: Studied {
                 notes: [
                     "Countdown, arithmetic, keydoor, translation, choice and refusal in turn: one policy for all of them.",
                     "'cloning all' has demonstrations of as many problems as the others explore in a generation.",
-                ], seeds: 4, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.03)
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.038, isOtherDesign: true)
             ).comparing("agentgym", with: "cloning", "without restart"),
+            tuning: RateTuning("without restart", among: [2e-4, 5e-4, 1e-3]),
             on: .allTasks.with { ($0.sampling, $0.atEnd) = ((300, 4), byTask) },
             criteria: [
                 .learns("agentgym", on: "mean@8"),
@@ -131,22 +132,22 @@ extension AgentGym: Studied {
                 + slugs.map {
                     .exceeds("better at \($0)", "agentgym", over: "cloning", on: "\($0) mean@8", weight: .required)
                 }
-        ) { track in
+        ) { track, learningRate in
             let (once, few) = (track.with { $0.generations = 1 }, track.scale.pick(100, quick: 5))
             let none = StudyArm.Budget.own(because: "it samples nothing")
             return [
                 track.base,
                 try once.arm("cloning", "learns a few demonstrations", AgentGym.self, budget: none) {
-                    ($0.problems, $0.demonstrations, $0.learningRate) = (0, few, 5e-4)
+                    ($0.problems, $0.demonstrations, $0.learningRate) = (0, few, learningRate)
                 },
                 try once.arm("cloning all", "learns many demonstrations", AgentGym.self, budget: none) {
-                    ($0.problems, $0.demonstrations, $0.learningRate) = (0, few + $0.problems, 5e-4)
+                    ($0.problems, $0.demonstrations, $0.learningRate) = (0, few + $0.problems, learningRate)
                 },
                 try track.arm("without restart", "continues from the newest policy", AgentGym.self) {
-                    ($0.start, $0.demonstrations, $0.learningRate) = (.continue, few, 5e-4)
+                    ($0.start, $0.demonstrations, $0.learningRate) = (.continue, few, learningRate)
                 },
                 try track.arm("agentgym", "begins at the base in each generation", AgentGym.self) {
-                    ($0.demonstrations, $0.learningRate) = (few, 5e-4)
+                    ($0.demonstrations, $0.learningRate) = (few, learningRate)
                 },
             ]
         }

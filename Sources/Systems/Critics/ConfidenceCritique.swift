@@ -93,8 +93,9 @@ extension ConfidenceCritique: Studied {
                 notes: [
                     "Arithmetic, levels 1 and 2; attempts are sampled at temperature 1. Plain fine-tuning learns right first answers, and "
                         + "samples as many responses as the others have attempts."
-                ], seeds: 4
-            ).comparing("cct", with: "plain", "corrected alone"),
+                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.023, isOtherDesign: true)
+            ).comparing("cct", with: "plain", "corrected alone").addingSeeds(upTo: 8),
+            tuning: RateTuning("corrected alone", among: [2e-4, 5e-4, 1e-3]),
             on: .arithmetic.with { $0.generations = 1 },
             criteria: [
                 .exceeds("ends above plain fine-tuning", "cct", over: "plain", on: "acc_t2", weight: .core),
@@ -106,7 +107,7 @@ extension ConfidenceCritique: Studied {
                 .isPositive("second attempts beat first ones", "cct", on: "delta", weight: .required),
                 .learns("cct", on: "acc_t2"),
             ]
-        ) { track in
+        ) { track, learningRate in
             let (family, levels) = (track.track.family, track.track.levels)
             let usage = StudyUsage("two attempts", .twoAttempts(at: family, request: FeedbackPrompts.revision))
             var course = track.course
@@ -117,9 +118,10 @@ extension ConfidenceCritique: Studied {
             }
             var plain = ExpertIteration.Settings()
             (plain.problems, plain.samplesPerProblem, plain.epochs) = (track.scale.pick(600, quick: 8), 16, 2)
+            plain.learningRate = learningRate
             func arm(_ name: String, _ summary: String, keepShare: Double) throws -> StudyArm {
                 var settings = Settings()
-                settings.learningRate = 5e-4
+                settings.learningRate = learningRate
                 (settings.problems, settings.keepShare) = (plain.problems, keepShare)
                 return try .training(name, summary, ConfidenceCritique.self, settings, along: course, atEnd: measure)
             }

@@ -335,18 +335,20 @@ extension SPC: Studied {
                         + "and the right step in its place. A critique without a verdict counts as an approval.",
                     "Both critics end near the ceiling, which leaves little room for a difference. The check 'learns' does not tell the "
                         + "gain of reinforcement from that of the cold start.",
-                ], seeds: 3, draw: 1, pilot: StudyPilot(.outOfReach, shows: 0.022, isOtherDesign: true)
-            ).comparing("spc", with: "random errors", orTheir: ["untrained accuracy"]),
+                ], seeds: 3, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.022, isOtherDesign: true)
+            ).comparing("spc", with: "random errors", orTheir: ["untrained accuracy"]).addingSeeds(upTo: 6),
+            tuning: RateTuning("random errors", among: [5e-5, 1e-4, 2e-4]),
             criteria: [
                 .isPositive("can judge a step", "random errors", on: "accuracy", above: 0.5, weight: .presupposed),
+                .exceedsWithin("the baseline learns", "random errors", "accuracy", over: "untrained accuracy", weight: .presupposed),
                 .exceeds("beats random errors", "spc", over: "random errors", on: "accuracy", weight: .core),
                 .exceedsWithin("learns", "spc", "accuracy", over: "untrained accuracy", weight: .required),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let own = Settings().with {
                 ($0.problems, $0.samplesPerProblem, $0.usesRules) = (scale.pick(700, quick: 12), 2, true)
                 $0.epochs = 1
-                $0.learningRate = 1e-4
+                $0.learningRate = learningRate
                 $0.critiques = 4
             }
             return [

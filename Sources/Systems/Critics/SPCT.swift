@@ -147,7 +147,7 @@ extension SPCT: Studied {
                     if generations > 0 { try await bench.train(SPCT(settings: settings), on: task, generations: generations) }
                     let sealed = task.cases(.sealed)
                     var measurements = figures(of: try await bench.sampledScores(of: sealed, count: samples), on: sealed)
-                    measurements["accuracy"] = sealed.accuracy(of: try await bench.readings(of: sealed))
+                    measurements.set("accuracy", toMeanOf: sealed.scores(of: try await bench.readings(of: sealed)))
                     return measurements
                 }
             }

@@ -28,22 +28,21 @@ struct InfiniteLRStudy: StandaloneStudy {
                     + "plateau, by about 0.02 to 0.1 nats.",
                 "The highest rate is tuned equally for all.",
             ],
-            departures: ["No rate is tuned, the schedule has one plateau instead of three, and no arm re-warms a plateau or replays data."],
-            baselines: .handicapped(
-                "The repeated cosine has one highest rate, although a constant 40 % of it ends as low as the infinite schedule."),
+            departures: ["The schedule has one plateau instead of three, and no arm re-warms a plateau or replays data."],
             units: ["loss": .number(smallestEffect: 0.02), "forgotten": .number(smallestEffect: 0.02)],
             quantity: StudyQuantity("loss", title: "loss over all tasks at the end, nats a token", unit: .number),
             curves: Self.stream.map { StudyQuantity($0.card.slug, title: "loss at \($0.card.slug), nats a token", unit: .number) },
             notes: [
                 "Right answers to four tasks in turn, on a model that has seen all of them; the paper begins with a new one.",
-                "Every arm learns the same answers with the same highest rate and keeps its optimiser's state from task to task.",
+                "Every arm learns the same answers, and keeps its optimiser's state from task to task.",
+                "Each arm has its own best rate, so a difference in forgetting may come from the rates as well as from their schedules.",
                 "Both schedules end at a tenth of the highest rate: the one without end anneals in the last fifth of the last task.",
                 "The shape and its constants are reconstructed from arXiv:2403.08763. A co-author's code (Pauljanson002/MAE-1) has the "
                     + "same four phases, but anneals in the last fifth of every task. By default it warms up for 5 % of the first task, "
                     + "reaches a plateau of a quarter of the highest rate at 30 % of that task, and anneals to 1 % of the highest. One "
                     + "of its scripts sets other values; which ones the paper used is not confirmed.",
-                "A trial with another seed preceded the study: the cosine forgot 0.05 nats a token, the schedule without end 0.01.",
-            ], seeds: 5, draw: 1, pilot: StudyPilot(.reproduced, shows: 0.011, others: ["forgotten": 0.014])
+            ], seeds: 5, draw: 2, pilot: StudyPilot(.partly, shows: 0.006, others: ["forgotten": 0.009], isOtherDesign: true),
+            baselineTuning: "Every schedule takes the best of the highest rates 0.0001, 0.0003 and 0.001 on another draw of problems."
         ).comparing("infinite", with: "cosine", "constant", "plateau", lowerIsBetter: true)
     }
 
@@ -58,12 +57,18 @@ struct InfiniteLRStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        try Self.arms(scale, learningRate: Self.learningRates[0]).indices.map { place in
+            try .tuned(scale, by: "loss", lowerIsBetter: true, over: Self.learningRates) { Self.arms($0, learningRate: $1)[place] }
+        }
+    }
+
+    private static func arms(_ scale: StudyScale, learningRate: Float) -> [StudyArm] {
         let (steps, sequences, warmUp) = (scale.pick(60, quick: 2), 32, scale.pick(6, quick: 1))
         let problems = scale.pick(200, quick: 8)
         func arm(_ name: String, _ summary: String, _ schedule: @escaping @Sendable (_ task: Int) -> RateSchedule) -> StudyArm {
             let settings = [
                 "tasks": Self.stream.map(\.card.slug).joined(separator: ","), "steps": "\(steps)", "sequencesPerStep": "\(sequences)",
-                "learningRate": "\(Self.learningRate)", "problems": "\(problems)",
+                "learningRate": "\(learningRate)", "problems": "\(problems)",
                 "schedule": Self.stream.indices.map { "\(schedule($0))" }.joined(separator: "; "),
             ]
             return StudyArm(name, summary, settings: settings) { bench in
@@ -71,7 +76,7 @@ struct InfiniteLRStudy: StandaloneStudy {
                 for (task, family) in Self.stream.enumerated() {
                     let plan = TrainingPlan(
                         sequencesPerStep: sequences, schedule: schedule(task), stepsBefore: name == "cosine" ? 0 : task * steps,
-                        optimizer: OptimizerParameters(learningRate: Self.learningRate))
+                        optimizer: OptimizerParameters(learningRate: learningRate))
                     try await bench.teach(family, answers: steps * sequences, by: plan)
                     losses_T.append(try await Self.losses(on: bench, problems: problems))
                 }
@@ -91,7 +96,7 @@ struct InfiniteLRStudy: StandaloneStudy {
         ]
     }
 
-    private static let learningRate: Float = 1e-3
+    private static let learningRates: [Float] = [1e-4, 3e-4, 1e-3]
 
     /// The loss at every task.
     private static func losses(on bench: StudyBench, problems: Int) async throws -> [Double] {

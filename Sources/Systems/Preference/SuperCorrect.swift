@@ -222,26 +222,32 @@ extension SuperCorrect: Studied {
                 units: StepCorrectionArms.units, quantity: StepCorrectionArms.right, curves: [],
                 notes: [
                     "The study does not show a model as teacher or causes in words: the task's rules give the corrections. All arms share "
-                        + "the first stage, which has some corrections.",
+                        + "the first stage, which has some corrections. The tuned rate is that stage's.",
                     "The paper's pairs all reward the mark. The arm 'supercorrect' has the recipe's default, which adds pairs against "
                         + "needless marks.",
                     StepCorrectionArms.preludeNote, StepCorrectionArms.note,
-                ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.051, isOtherDesign: true)
-            ).comparing("supercorrect", with: "imitation", "step pairs"),
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.075, others: ["detection": 0.09], isOtherDesign: true)
+            ).comparing("supercorrect", with: "imitation", "step pairs").addingSeeds(upTo: 8),
+            tuning: RateTuning("step pairs", among: [5e-5, 1.5e-4, 5e-4]),
             criteria: [
+                .baselineLearns("step pairs", on: "right"),
+                .learns("supercorrect", on: "right"),
                 StepCorrectionArms.writesMarks,
                 .exceeds("locates", "supercorrect", over: "step pairs", on: "detection", weight: .core),
                 .exceeds("corrects", "supercorrect", over: "step pairs", on: "natural recovery", weight: .core),
                 .exceeds("beats fine-tuning", "supercorrect", over: "imitation", on: "right", weight: .core),
                 StepCorrectionArms.beatsVote("supercorrect", of: "imitation"),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let arms = StepCorrectionArms(scale: scale, knowsMarks: true)
             let own = Settings().with {
                 ($0.problems, $0.samplesPerProblem) = (scale.pick(560, quick: 12), 2)
-                ($0.reflects, $0.epochs, $0.learningRate) = (false, 1, 5e-4)
+                $0.reflects = false
+                $0.epochs = 1
+                $0.learningRate = learningRate
             }
             return [
+                arms.base,
                 try arms.arm("imitation", "the first stage alone", Self.self, own.with { $0.pairs = .none }),
                 try arms.arm("step pairs", "then the right step over the wrong one", Self.self, own.with { $0.pairs = .steps }),
                 try arms.arm("paper's pairs", "then the correction over its own reaction", Self.self, own.with { $0.pairs = .corrections }),

@@ -108,8 +108,9 @@ extension SSRZero: Studied {
                     "Translation between two constructed languages, levels 1 and 2; the score is read as its expectation from logprobs.",
                     "The second signal of SSR-X is the verifier's score on one problem in ten.",
                     "The trained judge learned the exact score of 800 responses to other problems; its tokens are counted.",
-                ], seeds: 6, draw: 1
+                ], seeds: 6, draw: 2, pilot: StudyPilot(.partly, shows: 0.004, isOtherDesign: true)
             ).comparing("ssr-zero", with: "frozen judge"),
+            tuning: RateTuning("frozen judge", among: [5e-5, 1e-4, 2e-4, 4e-4]),
             on: .translation.with { track in
                 track.generations = 2
                 track.atEnd = { try await $0.measureQuality(of: TranslationFamily(), levels: [1, 2], problems: 300, &$1) }
@@ -123,11 +124,15 @@ extension SSRZero: Studied {
                     weight: .core),
                 .exceeds("the exact metric is an upper bound", "verifier", over: "ssr-zero", on: "quality", weight: .reported),
             ]
-        ) { track in
-            let own = Settings().with { if track.scale == .quick { ($0.steps, $0.questionsPerStep) = (2, 4) } }
+        ) { track, learningRate in
+            let own = Settings().with {
+                if track.scale == .quick { ($0.steps, $0.questionsPerStep) = (2, 4) }
+                $0.learningRate = learningRate
+            }
             let mixed = JudgedReinforcement.Settings().with {
                 ($0.steps, $0.problemsPerStep, $0.klCoefficient) = (own.steps, own.questionsPerStep, own.klCoefficient)
                 $0.lessons = track.scale.pick(200, quick: 4)
+                $0.learningRate = learningRate
             }
             let recipe = JudgedReinforcement.self
             return [

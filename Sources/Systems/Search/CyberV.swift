@@ -189,18 +189,7 @@ struct CyberVStudy: StandaloneStudy {
     static let summary = "a vote that, if it is uncertain, rereads the neglected passages of the prompt"
 
     private static let settings = SecondLook.Settings().with { $0.threshold = 0.95 }
-    private static let arms: [(name: String, summary: String, plan: SolvingPlan)] = [
-        (
-            "second look", "seven responses vote; if they disagree, it rereads neglected facts",
-            SolvingPlan(SecondLook(settings: settings), attempts: 8)
-        ),
-        (
-            "random passages", "the same, but it rereads random facts",
-            SolvingPlan(SecondLook(settings: settings.with { $0.sensor = .random }), attempts: 8)
-        ),
-        ("vote", "eight responses vote", SolvingPlan(WeightedVote(), attempts: 8)),
-        ("greedy", "one greedy response", SolvingPlan(Direct(), attempts: 1, temperature: 0)),
-    ]
+    private static let temperatures: [Float] = [0.4, 0.7, 1]
 
     var card: StudyCard {
         StudyCard(
@@ -212,7 +201,7 @@ struct CyberVStudy: StandaloneStudy {
             ],
             planned: ["The second round adds 1 to 4 points on the uncertain questions, and random segments add none."],
             departures: ["The gain is measured on all questions, and counts from 2 points.", "Sensors are not ablated one by one."],
-            baselines: .untuned, units: ["second looks": .share, "with the fact repeated": .share],
+            units: ["second looks": .share, "with the fact repeated": .share],
             quantity: StudyQuantity("accuracy", title: "right answers to sealed problems"), curves: [],
             notes: [
                 "The study does not show a gain at equal tokens: arms write equally many responses, and the sensor's reading comes on top.",
@@ -222,9 +211,10 @@ struct CyberVStudy: StandaloneStudy {
                     + "the problems, which left little room for a gain.",
                 "Reliance is sensed by omitting a passage, and compared with the runner-up. The paper reads attention, and compares with a "
                     + "direct answer.",
-                "Answers are a few tokens without reasoning, sampled at temperature 1. As in the paper, a second answer counts only if the "
-                    + "vote had it too.",
-            ], seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.019, isOtherDesign: true)
+                "Answers are a few tokens without reasoning, which the system samples at temperature 1. As in the paper, a second "
+                    + "answer counts only if the vote had it too.",
+            ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.019, isOtherDesign: true),
+            baselineTuning: "The vote takes the best of the temperatures 0.4, 0.7 and 1 on another draw of problems."
         ).comparing("second look", with: "vote", "greedy").addingSeeds(upTo: 16)
     }
 
@@ -240,28 +230,41 @@ struct CyberVStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        let count = scale.pick(300, quick: 8)
-        return Self.arms.map { name, summary, plan in
-            StudyArm(
-                name, summary, budget: .own(because: "only its prelude trains"),
-                settings: ["way": name, "problems": "\(count)", "attempts": "\(plan.attempts)", "threshold": "\(Self.settings.threshold)"]
-            ) { bench in
-                let family = FactListTask()
-                let problems = try bench.problems(count, of: family)
-                let solved = try await bench.solve(problems, of: family, as: plan)
-                var measurements = Measurements()
-                measurements.set("accuracy", toMeanOf: zip(problems, solved).map { ($0.id, $1.verdict.isCorrect ? 1 : 0) })
-                if plan.solver is WeightedVote {
-                    let helped = try await bench.solve(problems.map(FactListTask.repeatingFact), of: family, as: plan)
-                    measurements["with the fact repeated"] = helped.map { $0.verdict.isCorrect ? 1.0 : 0 }.mean
-                }
-                measurements["tokens"] = solved.map { Double($0.solution.tokens) }.mean
-                if plan.solver is SecondLook {
-                    measurements["second looks"] = solved.map { $0.solution.attempts == plan.attempts ? 1.0 : 0 }.mean
-                }
-                measurements.rest(onProblems: count)
-                return measurements
-            }.after(FactListTask.prelude, scale)
+        let own = SolvingPlan(SecondLook(settings: Self.settings), attempts: 8)
+        let random = SolvingPlan(SecondLook(settings: Self.settings.with { $0.sensor = .random }), attempts: 8)
+        let vote = try StudyArm.tuned(scale, by: "accuracy", over: Self.temperatures) { scale, temperature in
+            Self.arm("vote", "eight responses vote", SolvingPlan(WeightedVote(), attempts: 8, temperature: temperature), scale)
         }
+        return [
+            Self.arm("second look", "seven responses vote; if they disagree, it rereads neglected facts", own, scale),
+            Self.arm("random passages", "the same, but it rereads random facts", random, scale),
+            vote,
+            Self.arm("greedy", "one greedy response", SolvingPlan(Direct(), attempts: 1, temperature: 0), scale),
+        ]
+    }
+
+    private static func arm(_ name: String, _ summary: String, _ plan: SolvingPlan, _ scale: StudyScale) -> StudyArm {
+        let count = scale.pick(300, quick: 8)
+        let recorded = [
+            "way": name, "problems": "\(count)", "attempts": "\(plan.attempts)", "temperature": "\(plan.temperature ?? 1)",
+            "threshold": "\(settings.threshold)",
+        ]
+        return StudyArm(name, summary, budget: .own(because: "only its prelude trains"), settings: recorded) { bench in
+            let family = FactListTask()
+            let problems = try bench.problems(count, of: family)
+            let solved = try await bench.solve(problems, of: family, as: plan)
+            var measurements = Measurements()
+            measurements.set("accuracy", toMeanOf: zip(problems, solved).map { ($0.id, $1.verdict.isCorrect ? 1 : 0) })
+            if plan.solver is WeightedVote {
+                let helped = try await bench.solve(problems.map(FactListTask.repeatingFact), of: family, as: plan)
+                measurements["with the fact repeated"] = helped.map { $0.verdict.isCorrect ? 1.0 : 0 }.mean
+            }
+            measurements["tokens"] = solved.map { Double($0.solution.tokens) }.mean
+            if plan.solver is SecondLook {
+                measurements["second looks"] = solved.map { $0.solution.attempts == plan.attempts ? 1.0 : 0 }.mean
+            }
+            measurements.rest(onProblems: count)
+            return measurements
+        }.after(FactListTask.prelude, scale)
     }
 }

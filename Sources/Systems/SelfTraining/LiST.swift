@@ -190,7 +190,7 @@ extension LiST {
 
 /// Thirty labels alone, and with soft answers that count alike or by trials.
 struct LiSTStudy: Study {
-    private static let tuning = RateTuning("labels", among: [1e-4, 3e-4, 1e-3], by: "held-out greedy")
+    private static let tuning = RateTuning("all alike", among: [1e-4, 3e-4, 1e-3], by: "held-out greedy")
 
     var card: StudyCard {
         StudyCard(
@@ -208,7 +208,7 @@ struct LiSTStudy: Study {
             notes: [
                 "The task is to recognise one of twelve misspelled names, which the base has never seen. Every arm learns the same 30 "
                     + "labels in one generation, and samples nothing."
-            ], seeds: 4, draw: 3, pilot: StudyPilot(.notReproduced, shows: 0.006, isOtherDesign: true)
+            ], seeds: 4, draw: 4, pilot: StudyPilot(.partly, shows: 0.014, isOtherDesign: true)
         ).comparing("list", with: "labels", "all alike").addingSeeds(upTo: 12).tuned(by: Self.tuning)
     }
 
