@@ -95,11 +95,8 @@ struct PromptEvaluationTests {
             let ofRows = await refusal { try await request.run(environment: environment) }
             #expect(ofRows.hasPrefix(notes + ": the example") && ofRows.contains("task.job"), "\(ofRows)")
             request.task = TaskRequest(scratch.path("task.job"))
-            #expect(await refusal { try await request.run(environment: environment) }.contains("remove the note or that row"))
-            // The prompt is quoted if its row is among those that are evaluated.
-            request.problems = job.answered(.heldOut).count
-            let ofAll = await refusal { try await request.run(environment: environment) }
-            #expect(ofAll.contains("contains the prompt '"), "\(ofAll)")
+            let ofJob = await refusal { try await request.run(environment: environment) }
+            #expect(ofJob.contains("contains the prompt '") && ofJob.contains("remove the note or that row"), "\(ofJob)")
             #expect(endpoint.state.withLock { $0.answered } == 0)
         }
         try write(.train)

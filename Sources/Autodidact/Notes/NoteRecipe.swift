@@ -104,6 +104,6 @@ extension Workshop {
     private func leak(in note: Note) -> Problem.ID? {
         let known = noteGuard ?? NoteGuard(evaluationProblems, of: family, levels: levels)
         noteGuard = known
-        return known.problem(in: note)
+        return known.problem(in: note)?.id
     }
 }

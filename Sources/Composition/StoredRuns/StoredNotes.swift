@@ -38,14 +38,12 @@ extension Notebook {
         let evaluated = try evaluator.problems(.heldOut) + (settings.evaluation.sealedProblems > 0 ? try evaluator.problems(.sealed) : [])
         let known = NoteGuard(evaluated, of: family, levels: settings.levels)
         let leaks = notes.filter { known.problem(in: $0) != nil }
-        guard let first = leaks.first else { return }
+        guard let first = leaks.first, let leaked = known.problem(in: first) else { return }
         let note = (first.topic.isEmpty ? first.text : first.topic).collapsingSpace.shown
-        // The guard also knows a job's held-out rows that are not evaluated.
-        let leaked = known.problem(in: first)
-        let prompt = evaluated.first { $0.id == leaked }.map { " '\($0.question.lastMessage.collapsingSpace.shown)'" } ?? ""
+        let prompt = leaked.question.lastMessage.collapsingSpace.shown
         let others = leaks.count > 1 ? " (and \(counted(leaks.count - 1, "other note")) with such a prompt)" : ""
         throw BadInput(
-            "\(file): the \(first.kind.rawValue) '\(note)' contains the prompt\(prompt) of a row that is held out; "
+            "\(file): the \(first.kind.rawValue) '\(note)' contains the prompt '\(prompt)' of a row that is held out; "
                 + "remove the note or that row\(others)")
     }
 }

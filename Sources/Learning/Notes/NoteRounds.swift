@@ -167,7 +167,7 @@ struct NoteRounds: LearningRounds {
         var lessons = lessons
         while !lessons.isEmpty {
             let task = try LessonFiles.task(of: lessons), known = NoteGuard([], of: task, levels: [])
-            let quoted = Set(notebook.notes.compactMap(known.problem))
+            let quoted = Set(notebook.notes.compactMap(known.problem).map(\.id))
             let lines = Set(task.problems.filter { quoted.contains($0.problem.id) }.map(\.line))
             if lines.isEmpty { return (lessons, task.count(.heldOut)) }
             lessons = zip(1..., lessons).filter { !lines.contains($0.0) }.map(\.1)
