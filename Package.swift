@@ -120,7 +120,7 @@ let package = Package(
             dependencies: ["Autodidact", "Backends", "LanguageModel", "Randomness", "Recipes", "RunStore", "TaskLibrary"],
             swiftSettings: quick
         ),
-        .target(name: "Reports", dependencies: ["Autodidact", "Systems", "Texts"], swiftSettings: quick),
+        .target(name: "Reports", dependencies: ["Autodidact", "Systems", "TaskLibrary", "Texts"], swiftSettings: quick),
         .target(name: "Observability", dependencies: ["Autodidact", "Texts", logging, metrics], swiftSettings: quick),
         .target(name: "WebServer", dependencies: [httpTypes] + nio, swiftSettings: quick),
         .target(

@@ -159,6 +159,7 @@ struct SafetyReportTests {
         let warning = "Judged by a model: accuracy is the share of responses that it accepts"
         #expect(text.contains(warning) == isMarked)
         #expect(ParsedPage(HTMLReport.html(for: dossier)).text.contains(warning) == isMarked)
+        #expect(RunCard(dossier, of: .model).text.contains("**Judged by a model:** accuracy is the share") == isMarked)
     }
 
     @Test("JSON names every question that a candidate did not pass")

@@ -43,6 +43,24 @@ struct TerminalTextTests {
         #expect(log.line(for: .progress(phase: .train, done: 2, total: 2, tokens: 9), at: .zero) == nil)
     }
 
+    @Test("the log gives greedy answers Wilson's interval, as the summary does")
+    func greedyInterval() {
+        let outcomes = (0..<4).map { ProblemOutcome(problem: "\($0)", level: 1, judged: 1, correct: $0 % 2, greedy: $0 % 2 == 1) }
+        let result = EvaluationResult(
+            split: .heldOut, samplesPerProblem: 1, temperature: 0, weightsHash: "base", outcomes: outcomes, tokens: 8, meanTokens: 2,
+            unscorable: 0)
+        var log = PlainLog(at: .zero)
+        #expect(log.line(for: .baseline(result), at: .zero)?.contains("accuracy 50.0 % [15.0, 85.0]") == true)
+    }
+
+    @Test("the summary advises an export unless the model got worse", arguments: [(0.42, true), (0.05, false)])
+    func exportAdvice(skill: Double, isAdvised: Bool) throws {
+        let text = runSummaryText(
+            summary: try SampleRun.summary(skill: skill), records: try SampleRun.dossier().generations, manifest: SampleRun.manifest,
+            reportPath: nil, color: .none)
+        #expect(text.contains("autodidact export") == isAdvised)
+    }
+
     private static func summary(from before: String, to after: String) -> RunSummary {
         func result(correct: Int, hash: String) -> EvaluationResult {
             let outcomes = (0..<4).map { ProblemOutcome(problem: "\($0)", level: 1, judged: 2, correct: correct, greedy: correct == 2) }

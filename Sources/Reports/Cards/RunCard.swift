@@ -76,8 +76,8 @@ public struct RunCard {
                 "", "**Unconfined:** programs that the model wrote ran without a sandbox, and could have tampered with their verifier.",
             ]
         }
-        if let voter = manifest.votedBy {
-            lines += ["", "**Voted answers:** \(Markdown.text(VotedAnswers.sentence(by: voter)))."]
+        for warning in manifest.accuracyWarnings {
+            lines += ["", "**\(warning.title):** \(Markdown.text(warning.text))."]
         }
         if retracts { lines += ["", RetractionCard.warning] }
         for caveat in dossier.caveats { lines += ["", "**Caveat:** \(Markdown.text(caveat))."] }

@@ -118,8 +118,7 @@ extension HTMLReport {
                     "and the network."
                 }
             }
-            dossier.manifest.votedSentence.map { sentence in tag("p", class: "notice") { "\(sentence)." } } ?? .empty
-            dossier.manifest.judgedSentence.map { sentence in tag("p", class: "notice") { "\(sentence)." } } ?? .empty
+            dossier.manifest.accuracyWarnings.map { warning in tag("p", class: "notice") { "\(warning.sentence)." } }
             dossier.caveats.map { caveat in tag("p", class: "notice") { "\(caveat)." } }
         }
     }

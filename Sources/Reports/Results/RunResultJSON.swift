@@ -241,25 +241,6 @@ func pausesInWords(_ records: [GenerationRecord], isGated: Bool) -> String? {
     return words.isEmpty ? nil : words.joined(separator: "; ")
 }
 
-/// The caveat for figures that rest on answers which a model voted for.
-public enum VotedAnswers {
-    /// One sentence without its end; it begins with a small letter.
-    public static func sentence(by voter: String) -> String {
-        "the answers are the majority vote of \(voter): figures say how far a model agrees with it, not how often it is right"
-    }
-}
-
-extension RunManifest {
-    /// The sentence for people, if the run's answers are votes; otherwise nil.
-    public var votedSentence: String? { votedBy.map { "Voted answers: " + VotedAnswers.sentence(by: $0) } }
-
-    /// The warning for a run whose verifier is a model; nil for any other.
-    var judgedSentence: String? {
-        guard taskFile?.verifier.hasPrefix("judge:") == true else { return nil }
-        return "Judged by a model: accuracy is the share of responses that it accepts, which can rise while they get worse"
-    }
-}
-
 /// A value as JSON for people and scripts: indented, keys sorted, slashes as they are, without a line end at the end.
 ///
 /// - Throws: `EncodingError` if the value holds a number that JSON lacks, or refuses to be encoded.

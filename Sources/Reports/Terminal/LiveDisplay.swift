@@ -297,7 +297,7 @@ public struct PlainLog: Sendable {
 
     private func accuracy(_ result: EvaluationResult) -> String {
         // The summary's first figure, so that both show one interval.
-        let estimate = Scores(result).forTerminal[0].estimate
+        let estimate = result.isOnlyGreedy ? result.greedyAccuracy() : result.meanAtK()
         return "accuracy \(Figures.percent(estimate.value)) \(Figures.interval(estimate))"
     }
 }

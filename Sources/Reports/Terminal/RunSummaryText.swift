@@ -16,8 +16,7 @@ public func runSummaryText(
     let style: StyledText.Style = conclusion == .better ? .good : conclusion == .worse ? .bad : .strong
     let ungated = manifest.isGated ? [] : [StyledText("Ungated: every candidate was kept, better or not", .bad)]
     let unconfined = manifest.isUnconfined ? [StyledText("Unconfined: programs that the model wrote ran without a sandbox", .bad)] : []
-    let voted = manifest.votedSentence.map { [StyledText($0, .bad)] } ?? []
-    let judged = manifest.judgedSentence.map { [StyledText($0, .bad)] } ?? []
+    let warnings = manifest.accuracyWarnings.map { StyledText($0.sentence, .bad) }
     let caveats = (summary.caveats ?? []).map { StyledText(PlainWords.sentence($0), .bad) }
     let title = [
         StyledText("\(manifest.recipe) on \(manifest.task) · \(manifest.model) · seed \(manifest.seed) · run \(manifest.runID)", .soft),
@@ -27,18 +26,20 @@ public func runSummaryText(
     let chosen = summary.selectionWarning(isGated: manifest.isGated).map { [StyledText($0, .soft)] } ?? []
     let peers = manifest.peerFacts.map { ($0, $1 + ", which this run does not measure") }
     let parent = (manifest.parentRun.map { [("parent run", $0)] } ?? []) + peers
-    let heading = Array([title, withdrawn, chosen, ungated, unconfined, voted, judged, caveats, [StyledText()]].joined())
+    let heading = Array([title, withdrawn, chosen, ungated, unconfined, warnings, caveats, [StyledText()]].joined())
     let scores = scoreTable(
         before: Scores(summary.before), after: Scores(summary.after),
         heads: (counted(summary.after.outcomes.count, "\(summary.after.split.rawValue) problem"), "before", "after"))
     let isOnlyBase = conclusion.isUnchanged && standing == nil
+    let isWorse = conclusion == .worse && standing == nil
+    let isWorthExporting = !isWorse && !(isOnlyBase && manifest.parentRun == nil)
     let rows =
         (isOnlyBase ? advice.map { [("advice", $0)] } ?? [] : [])
         + comparisonFacts(summary.comparison, hasGreedy: summary.after.hasGreedy)
         + taskFacts(summary) + courseFacts(summary, records, isGated: manifest.isGated)
         + (summary.after.calls.map { [("calls", $0.sentence)] } ?? [])
         + (manifest.modelSource.map { [("model", $0.inWords)] } ?? []) + parent + learned(summary, manifest, standing)
-        + nextSteps(manifest, reportPath, places, isOnlyBase: isOnlyBase && manifest.parentRun == nil, standing: standing)
+        + nextSteps(manifest, reportPath, places, isWorthExporting: isWorthExporting, standing: standing)
     let facts = table(
         columns: [TextColumn(""), TextColumn("")],
         rows: rows.map { [StyledText($0.0, .soft), StyledText($0.1)] },
@@ -147,13 +148,13 @@ private func safetyFacts(_ records: [GenerationRecord], isGated: Bool) -> [(Stri
         + (audited == 0 ? [] : [("audit", "\(audits.reduce(0) { $0 + $1.rejected }) of \(audited) accepted responses rejected")])
 }
 
-/// The location of the report, and the command that exports the result unless that is only the base.
+/// The location of the report, and the command that exports the result if that is worth it.
 private func nextSteps(
-    _ manifest: RunManifest, _ reportPath: String?, _ places: CommandPlaces, isOnlyBase: Bool, standing: Standing?
+    _ manifest: RunManifest, _ reportPath: String?, _ places: CommandPlaces, isWorthExporting: Bool, standing: Standing?
 ) -> [(String, String)] {
     let run = manifest.runID.shellWord + places.store
     let report = ("report", reportPath ?? "autodidact report \(run)")
-    guard !isOnlyBase else { return [report] }
+    guard isWorthExporting else { return [report] }
     if let standing, standing.isBase {
         return [report, ("take back", "autodidact rollback \(run) --to \(standing.withdrawn)")]
     }
@@ -251,10 +252,15 @@ private func shortened(_ path: Substring, to count: Int) -> String {
     return path.contains("/") ? path.split(separator: "/").suffix(count).joined(separator: "/") : String(path)
 }
 
+extension EvaluationResult {
+    /// Whether the only sample is the greedy response, as at temperature 0.
+    var isOnlyGreedy: Bool { temperature == 0 && hasGreedy }
+}
+
 extension Scores {
-    /// The figures of a terminal's table; at temperature 0 the only sample is the greedy response, which is shown once.
+    /// The figures of a terminal's table, which shows a greedy response once.
     var forTerminal: [(name: String, estimate: Estimate)] {
-        if result.temperature == 0 && hasGreedy { return [(name: "accuracy", estimate: greedy)] + measures }
+        if result.isOnlyGreedy { return [(name: "accuracy", estimate: greedy)] + measures }
         var rows: [(name: String, estimate: Estimate)] = [("accuracy, sampled", meanAtK)]
         if k > 1 { rows.append((name: "solved in \(k) tries", estimate: passAtK)) }
         if hasGreedy { rows.append((name: "accuracy, greedy", estimate: greedy)) }
