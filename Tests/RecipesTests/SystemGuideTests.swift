@@ -25,7 +25,7 @@ struct SystemGuideTests {
             for goal in situation.goals {
                 let slugs = goal.recommended + goal.others
                 // Every system of these goals has lost, and no plain recipe serves them.
-                let hasOnlyLosers = ["peers", "matching", "formula"].contains(goal.name)
+                let hasOnlyLosers = ["peers", "matching", "formula", "fairness"].contains(goal.name)
                 #expect((goal.start == nil && goal.recommended.isEmpty) == hasOnlyLosers, "\(situation.name) \(goal.name)")
                 #expect(goal.recommended.count <= 4 && Set(slugs).count == slugs.count, "\(situation.name) \(goal.name)")
                 #expect(FileManager.default.fileExists(atPath: Self.root.appendingPathComponent(goal.page).path), "\(goal.page)")
@@ -74,11 +74,11 @@ struct SystemGuideTests {
         #expect(loss.inWords == "lost to sft: −2.4 points [−4.2, −0.4], 500 rows, 1 seed")
     }
 
-    @Test("a system whose card's command lost is not recommended, unless it won a tuned comparison or gives up accuracy on purpose")
+    @Test("a system whose card's command lost is not recommended, unless it won a tuned comparison")
     func lostCommands() throws {
         let losers = Set(try Self.figures("commands").filter { $0.standing == "loses to" }.map(\.system))
         let recommended = Self.goals.flatMap(\.recommended).filter { RecordedLeads.bySlug[$0]?.wins != true }
-        #expect(losers.intersection(recommended) == ["fair-one-sided"])
+        #expect(losers.intersection(recommended) == [])
     }
 
     @Test("advice has the first command, and the systems with their verdicts and commands")

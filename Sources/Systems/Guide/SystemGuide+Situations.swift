@@ -29,8 +29,10 @@ extension SystemGuide {
                 "retraction", "a model that takes back wrong steps", page: "guides/answering", recommended: ["sft"],
                 others: ["spoc", "four-habits", "lemma", "isc", "s3c-math", "supercorrect"]),
             Goal(
-                "judge", "a trained judge", page: "guides/checking", recommended: ["judge", "editscore"],
-                others: ["self-rationalization", "spct", "evopresent", "spc", "math-critique", "surgical-feedback", "reward-ranker"],
+                "judge", "a trained judge", page: "guides/checking", recommended: ["judge"],
+                others: [
+                    "editscore", "self-rationalization", "spct", "evopresent", "spc", "math-critique", "surgical-feedback", "reward-ranker",
+                ],
                 note: "On SQL, a small trained judge was not shown to beat a majority vote."),
         ])
 
@@ -113,7 +115,7 @@ extension SystemGuide {
                     }), note: "For an environment, give --env in place of --agent; next-search needs an agent."),
             Goal(
                 "tools", "better use of tools", page: "guides/agents", start: "improve rows.csv --tools python --time 20m",
-                recommended: ["cosc", "reseek"], others: ["smart", "agent0-vl", "anyprefer", "symagent"]),
+                recommended: ["cosc"], others: ["reseek", "smart", "agent0-vl", "anyprefer", "symagent"]),
             Goal(
                 "recovery", "wrong steps found or undone", page: "guides/agents", recommended: ["online-rft"],
                 others: ["gui-reflection", "ui-genie", "agent-r", "swe-search", "ti-prego"],
@@ -159,7 +161,7 @@ extension SystemGuide {
             Goal("skills", "adapters mixed or weighted", page: "guides/serving", recommended: ["rlg"], others: ["psec", "r2se"]),
             Goal(
                 "safety", "refusals that last", page: "background/guarantees", recommended: ["self-redteam"], others: ["misevolution"],
-                note: "Every gated run protects the refusals that a model has."),
+                note: "Every gated run protects the refusals that a model has. SmolLM2-135M is too small to write attacks."),
         ])
 
     private static let table = Situation(
@@ -187,7 +189,7 @@ extension SystemGuide {
                 note: "Plain training (--set cleanShare=1) tied with svi on real rows, and began its forecasts far better in the study."),
             Goal(
                 "fairness", "predictions that serve every group", page: "guides/numbers",
-                recommended: ["fair-one-sided"], others: ["groupwise-regret"],
+                recommended: [], others: ["fair-one-sided", "groupwise-regret"],
                 note: "fair-one-sided gives up accuracy on purpose. One regression with group indicators has beaten groupwise-regret."),
             Goal(
                 "matching", "items recommended to users", page: "guides/numbers", recommended: [], others: ["online-matching"],
