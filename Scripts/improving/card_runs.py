@@ -85,7 +85,7 @@ class CardRunner:
                 wanted += [(trial.job.name, commands) for commands in (*trial.plain.values(), trial.commands)]
         return [(jobs[job], commands) for job, commands in dict.fromkeys(wanted) if not self.recorded(jobs[job], commands, processor())]
 
-    def measure(self, job: CardJob, commands: Commands) -> None:
+    def measure(self, job: CardJob, commands: Commands) -> Outcome:
         """Runs the commands, and records their outcome; the folder with their log is kept."""
         files = self.prepared(job)
         folder = emptied(self.work / f"{job.name}-{digest(commands)}")
@@ -93,13 +93,16 @@ class CardRunner:
             if not file.name.startswith("."):
                 (folder / file.name).symlink_to(file)
         began = time.monotonic()
-        result = [self.output(command, folder) for command in commands][-1]
+        *earlier, result = [self.output(command, folder) for command in commands]
         seconds = round(time.monotonic() - began)
         numbers = stored_run(folder, result["runID"]) if commands[-1].startswith("run ") else without_texts(result)
+        if "--critic last" in commands[-1]:
+            numbers["criticRun"] = stored_run(folder, earlier[-1]["runID"])
         outcome = Outcome(job.name, list(commands), processor(), seconds, numbers)
         with locked(self.work / "record.lock"):
             outcomes = {(each.job, *each.commands, each.processor): each for each in [*self.outcomes(), outcome]}
             write_entries(self.record, [asdict(outcomes[key]) for key in sorted(outcomes)])
+        return outcome
 
     def prepared(self, job: CardJob) -> Path:
         """The folder with the files and models of a job."""

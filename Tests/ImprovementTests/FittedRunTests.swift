@@ -110,6 +110,30 @@ struct FittedRunTests {
         #expect(!plain.beginsWithPreparation)
     }
 
+    @Test("shrinks the batch of a judge's seed cases with their number, unless it is stated")
+    func seedBatch() {
+        let key = "recipe.seeds.sequencesPerStep"
+        func batch(at size_G: [Double], given: [String: String] = [:]) -> String? {
+            RecipeSizing(SPCT.self, given: given, defaults: TrainingDefaults(settings: [:], rate: 1e-3, batch: 8), isAdapted: true)
+                .settings(at: size_G)[key]
+        }
+        #expect([0.02, 0.1, 1].map { batch(at: [$0, 0.02]) } == ["2", "5", "16"])
+        #expect(batch(at: [0.02], given: [key: "32"]) == "32")
+        #expect(batch(at: [0.02], given: ["recipe.seeds.cases": "0"]) == nil)
+    }
+
+    @Test("gives the adapter of a rate-sensitive recipe a quarter of the rate, unless one is stated")
+    func sensitiveRate() {
+        let key = "recipe.learningRate"
+        func rate(of recipe: any Recipe.Type, given: [String: String] = [:]) -> String? {
+            RecipeSizing(recipe, given: given, defaults: TrainingDefaults(settings: [:], rate: 1e-3, batch: 8), isAdapted: true)
+                .settings(at: 1)[key]
+        }
+        #expect(rate(of: S3cMath.self) == "0.00025")
+        #expect(rate(of: S3cMath.self, given: [key: "0.002"]) == "0.002")
+        #expect(rate(of: SFT.self) == "0.001")
+    }
+
     @Test("plans fewer generations if short ones could not teach the marks that take back text")
     func marks() {
         func generations(of recipe: any Recipe.Type, sequences: Double) -> Int {

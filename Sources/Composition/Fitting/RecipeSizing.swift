@@ -33,6 +33,10 @@ package struct RecipeSizing: Sendable {
     private static let largestSize = 64.0
     /// The planned optimiser steps that teach the marks that take back text; `spoc` learned them in 67, and looped after 11.
     private static let stepsForMarks = 64
+    /// The highest learning rate of a `RateSensitiveRecipe`, as a share of that of imitation.
+    private static let sensitiveShare = 0.25
+    /// The optimiser steps of a pass over a judge's seed cases; `spct` learned its form in two passes of 12 steps, and not of 2.
+    private static let stepsForSeeds = 12
 
     /// - Parameters:
     ///   - given: The user's settings, by keys that begin with `recipe.`.
@@ -58,8 +62,9 @@ package struct RecipeSizing: Sendable {
             usual[key].map { (given[key].flatMap(Double.init) ?? batches[key, default: $0]) / $0 }
         }
         let factor = (shrinking.first ?? 1).squareRoot() * (isAdapted ? defaults.rate / Double(SFT.Settings().learningRate) : 1)
+        let highestRate = isAdapted && type is any RateSensitiveRecipe.Type ? Self.sensitiveShare * defaults.rate : defaults.rate
         let rates = usual.filter { $0.key.lowercased().hasSuffix("learningrate") }
-            .mapValues { String(format: "%.2g", min(defaults.rate, $0 * factor)) }
+            .mapValues { String(format: "%.2g", min(highestRate, $0 * factor)) }
 
         func isFree(_ key: String, to value: String) -> Bool {
             guard given[key] == nil else { return false }
@@ -76,11 +81,12 @@ package struct RecipeSizing: Sendable {
 
     /// The settings at a size.
     package func settings(at size: Double) -> [String: String] {
-        counts.reduce(into: constant) { settings, usual in
+        let sized = counts.reduce(into: constant) { settings, usual in
             let scaled = Int((Double(usual.value) * (Self.givenKeys.contains(usual.key) ? min(1, size) : size)).rounded())
             let least = Self.stepKeys.contains(usual.key) ? 1 : min(usual.value, Self.fewestProblems)
             settings[usual.key] = "\(min(max(scaled, least), bounds[usual.key] ?? .max))"
         }
+        return fittingSeedBatch(in: sized)
     }
 
     /// The settings for first generations that can afford different sizes.
@@ -97,7 +103,7 @@ package struct RecipeSizing: Sendable {
             grown[key] = settings(at: size)[key]
             if validRecipe(with: grown) != nil { chosen = grown }
         }
-        return chosen
+        return fittingSeedBatch(in: chosen)
     }
 
     /// Whether the first generation only prepares the method, so that a run needs a second one.
@@ -115,6 +121,14 @@ package struct RecipeSizing: Sendable {
             return first?.budget(ofGeneration: 1, stepsPerEpisode: 1).optimizerSteps ?? 0
         }
         return range.last { steps(among: $0) >= Self.stepsForMarks } ?? range.lowerBound
+    }
+
+    /// The settings with a batch that leaves a judge's seed cases enough steps, unless the user has stated one.
+    private func fittingSeedBatch(in settings: [String: String]) -> [String: String] {
+        let key = Self.prefix + "seeds.sequencesPerStep"
+        guard constant[key] == nil, let cases = settings[Self.prefix + "seeds.cases"].flatMap(Int.init), cases > 0 else { return settings }
+        let batch = min(JudgeSeedSettings().sequencesPerStep, max(2, cases / Self.stepsForSeeds))
+        return settings.merging([key: "\(batch)"]) { $1 }
     }
 
     /// The numbers of the first generations whose sequences grow with a count; none if it cannot grow alone.

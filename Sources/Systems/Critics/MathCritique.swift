@@ -284,6 +284,8 @@ extension MathCritique: StatesOwnUse {
     }
 }
 
+extension MathCritique: RateSensitiveRecipe {}
+
 extension MathCritique: Studied {
     /// Teaches to refine after an exact critique, beside the answers and line checks that `sapling` has learned.
     private static let prelude = DemonstrationTask.prelude(

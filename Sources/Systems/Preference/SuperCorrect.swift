@@ -206,6 +206,8 @@ extension SuperCorrect: StatesOwnUse {
     }
 }
 
+extension SuperCorrect: RateSensitiveRecipe {}
+
 extension SuperCorrect: Studied {
     public static var study: any Study {
         var study = ComparisonStudy(

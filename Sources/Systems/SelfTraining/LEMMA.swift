@@ -131,6 +131,8 @@ extension LEMMA: StatesOwnUse {
     }
 }
 
+extension LEMMA: RateSensitiveRecipe {}
+
 extension LEMMA: Studied {
     public static var study: any Study {
         var study = ComparisonStudy(

@@ -117,6 +117,8 @@ extension Workshop {
     }
 }
 
+extension S3cMath: RateSensitiveRecipe {}
+
 extension S3cMath: Studied {
     public static var study: any Study {
         var study = ComparisonStudy(

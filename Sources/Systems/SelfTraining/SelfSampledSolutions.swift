@@ -258,6 +258,8 @@ struct SelfSampledSolutionsStudy: Study {
     }
 }
 
+extension SelfSampledSolutions: RateSensitiveRecipe {}
+
 extension SelfSampledSolutions: Studied {
     public static var study: any Study { SelfSampledSolutionsStudy() }
 }
