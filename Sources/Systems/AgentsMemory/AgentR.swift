@@ -348,7 +348,8 @@ extension AgentR: Studied {
         for name in ["splice/left_after", "splice/left_share", "splice/rest"] { measurements.addMean(of: name) }
         measurements["tokens_trained"] = Double(bench.tokens.trained)
         let clean = try await figures(afterForced: 0, problems: problems, .sealed)
-        (measurements["success"], measurements["score"]) = (clean.success, clean.score)
+        measurements.set("success", toMeanOf: clean.successes)
+        measurements["score"] = clean.score
         (measurements["turns"], measurements["loop_rate"]) = (clean.turns, clean.loopRate)
         var (recovery, loops) = (0.0, 0.0)
         for forced in 1...3 {

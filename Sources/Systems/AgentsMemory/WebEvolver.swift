@@ -227,7 +227,7 @@ extension WebEvolver: Studied {
                         because: "a study of this size cannot show the paper's 4 points, and no arm looks ahead"),
                 ],
                 planned: ["Imagined episodes add a gain to self-training, and looking ahead helps until fidelity falls."],
-                departures: ["Only the mechanism votes: the truth of imagined successes, and fidelity by depth. Success is reported."],
+                departures: ["The claim is the truth of imagined successes, and fidelity by depth. The lead in success is only reported."],
                 units: ["exact at depth 1": .share, "exact at depth 4": .share, "imagined/true": .share],
                 quantity: StudyQuantity("success", title: "sealed problems solved, one sample each"), curves: [],
                 notes: [
@@ -237,10 +237,12 @@ extension WebEvolver: Studied {
                     "Fidelity is measured on the imperfect demonstrator's actions on sealed problems; the world model reads its own "
                         + "earlier predictions. 'imagined/true' is 0 for a seed without any imagined success.",
                     "One seed on another draw showed that 1,600 episodes teach the prediction; its 'imagined/true' was seen too.",
-                ], seeds: 4, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.029, isOtherDesign: true)
+                ], seeds: 4, draw: 3, pilot: StudyPilot(.notReproduced, shows: 0.029, isOtherDesign: true)
             ).comparing("webevolver", with: "self-training").addingSeeds(upTo: 8),
             tuning: RateTuning(other, among: [1e-4, 2e-4, 4e-4, 8e-4]),
             criteria: [
+                .baselineLearns(other, on: "success"),
+                .learns(arm, on: "success"),
                 .isPositive("can predict", arm, on: "exact at depth 1", above: 0.5, weight: .presupposed),
                 .isPositive("imagines real successes", arm, on: "imagined/true", above: 0.5, weight: .core),
                 .exceedsWithin("fidelity falls with depth", arm, "exact at depth 1", over: "exact at depth 4", weight: .required),
@@ -258,7 +260,7 @@ extension WebEvolver: Studied {
                 $0.imagined = 2
                 $0.checked = drawn
             }
-            return [(other, "learns its real successes", plain), (arm, "also learns imagined successes", imagining)].map {
+            let trained = [(other, "learns its real successes", plain), (arm, "also learns imagined successes", imagining)].map {
                 name, summary, settings in
                 let course = ["task": "keydoor", "levels": "2", "generations": "1", "problems": "\(measured)"]
                 return StudyArm(
@@ -266,6 +268,7 @@ extension WebEvolver: Studied {
                     settings: StudyArm.text(of: settings, in: WebEvolver.self, besides: course)
                 ) { try await follow(settings, problems: measured, on: $0) }
             }
+            return [KeydoorSuccess.base(problems: measured)] + trained
         }
     }
 
@@ -289,10 +292,7 @@ extension WebEvolver: Studied {
             for name in names + ["imagined/kept"] { measurements[name] = generation.metrics[name] }
             if settings.imagined > 0 { measurements["imagined/true"] = generation.metrics["imagined/true"] ?? 0 }
         }
-        let options = bench.sampling(family, temperature: 1)
-        let episodes = try await bench.attempts(on: problems, of: family, samplesPerProblem: 1, options: options)
-        measurements["success"] = Array(episodes.joined()).accuracy
-        measurements.rest(onProblems: count)
+        try await KeydoorSuccess.measure(on: problems, by: bench, into: &measurements)
         return measurements
     }
 }

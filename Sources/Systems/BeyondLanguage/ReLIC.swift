@@ -202,7 +202,7 @@ extension ReLIC: Studied {
                     ).flatMap(\.self)
                     var measurements = Measurements()
                     measurements[first] = trials.map { $0.attempts.first?.reward ?? 0 }.mean
-                    measurements[last] = trials.accuracy
+                    measurements.set(last, toAccuracyOf: trials)
                     measurements.rest(onProblems: rooms.count)
                     return measurements
                 }.after(HiddenGoalTask.prelude(episodes: episodes), scale)

@@ -283,7 +283,7 @@ extension AgentEvolver: Studied {
                     .untested("All three together beat GRPO.", because: "the base model cannot use one of them"),
                 ],
                 planned: ["Each addition needs fewer steps than GRPO to reach a given success, and all three together the fewest."],
-                departures: ["Only the mechanism votes. Success and the effect of experience are reported."],
+                departures: ["The claim is the mechanism. The lead in success and the effect of experience are only reported."],
                 units: ["goals/mixed": .share, "credit auroc": .share, "outcome auroc": .share, "judge auroc": .share],
                 quantity: StudyQuantity("success", title: "sealed problems solved, one sample each"), curves: [],
                 notes: [
@@ -293,10 +293,12 @@ extension AgentEvolver: Studied {
                     "The AUROCs are measured before training, on groups of four episodes on sealed problems. They rank steps by their "
                         + "advantage with and without step credit, and by the judge's label; a step is useful if it brings the "
                         + "exit nearer.",
-                ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.091, isOtherDesign: true)
+                ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.091, isOtherDesign: true)
             ).comparing("agentevolver", with: "grpo").addingSeeds(upTo: 16),
             tuning: RateTuning(other, among: [3e-5, 1e-4, 3e-4]),
             criteria: [
+                .baselineLearns(other, on: "success"),
+                .learns(arm, on: "success"),
                 .isPositive("can judge", arm, on: "judge auroc", above: 0.5, weight: .presupposed),
                 .isPositive("written goals teach", arm, on: "goals/mixed", above: 0.25, weight: .core),
                 .exceedsWithin("credit finds useful steps", arm, "credit auroc", over: "outcome auroc", weight: .core),
@@ -320,13 +322,14 @@ extension AgentEvolver: Studied {
                 ($0.walks, $0.guidedShare, $0.stepWeight) = (0, 0, 0)
                 $0.learningRate = learningRate
             }
-            return [(other, "none of the three additions", none), (arm, "all three", all)].map { name, summary, settings in
+            let trained = [(other, "none of the three additions", none), (arm, "all three", all)].map { name, summary, settings in
                 let course = ["task": "keydoor", "levels": "2", "generations": "1", "problems": "\(measured)", "judged": "\(judged)"]
                 return StudyArm(
                     name, summary, budget: .own(because: "the arms practise equally many groups, and written goals are shorter"),
                     settings: StudyArm.text(of: settings, in: AgentEvolver.self, besides: course)
                 ) { try await AgentEvolver(settings: settings).measurements(problems: measured, judged: judged, on: $0) }
             }
+            return [KeydoorSuccess.base(problems: measured)] + trained
         }
     }
 
@@ -350,9 +353,7 @@ extension AgentEvolver: Studied {
         try await bench.train(self, on: family, levels: [2], generations: 1) { generation in
             for name in Self.metrics.map(\.name) + ["written/kept"] { measurements[name] = generation.metrics[name] }
         }
-        let episodes = try await bench.attempts(on: problems, of: family, samplesPerProblem: 1, options: options)
-        measurements["success"] = Array(episodes.joined()).accuracy
-        measurements.rest(onProblems: count)
+        try await KeydoorSuccess.measure(on: problems, by: bench, into: &measurements)
         return measurements
     }
 }

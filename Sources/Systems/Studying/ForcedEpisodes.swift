@@ -92,6 +92,8 @@ extension String {
 struct InteractionFigures {
     /// The share that ended right.
     let success: Double
+    /// 1 for each episode that ended right, and 0 for the others.
+    let successes: [(problem: String, score: Double)]
     /// The mean score.
     let score: Double
     /// The share of the policy's steps that repeat an action at a state where it had been taken before.
@@ -102,7 +104,8 @@ struct InteractionFigures {
     /// The figures of finished episodes, whose first `forced` steps were not the policy's.
     init(_ states: [InteractionState], forced: Int = 0) {
         let count = Double(max(1, states.count))
-        success = Double(states.count { $0.outcome?.isCorrect ?? false }) / count
+        successes = states.map { ($0.problem.id, $0.outcome?.isCorrect == true ? 1 : 0) }
+        success = successes.reduce(0) { $0 + $1.score } / count
         score = states.reduce(0) { $0 + ($1.outcome?.reward ?? 0) } / count
         var (steps, repeated) = (0, 0)
         for state in states {

@@ -82,7 +82,9 @@ struct RestartTask: WrappingTask {
         let vote = responses_P.flatMap { group in group.indices.map { isVoteRight(in: group, from: $0, voters: voters) ? 1.0 : 0 } }.mean
         var measurements = Measurements()
         for name in ["first", "restarted", "fixed", "broken"] { measurements[name] = share(name) }
-        (measurements["right"], measurements["gain"], measurements["length"]) = (right, right - share("first"), tokens)
+        measurements.set("right", toAccuracyOf: all.map(\.episode))
+        measurements["gain"] = right - share("first")
+        measurements["length"] = tokens
         measurements["check"] = share("restarted", ifFirstIs: false) - share("restarted", ifFirstIs: true)
         (measurements["vote"], measurements["lead"]) = (vote, right - vote)
         measurements.rest(onProblems: groups_P.count)

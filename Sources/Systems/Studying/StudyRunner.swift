@@ -75,7 +75,7 @@ public struct StudyRunner: Sendable {
         let total = arms.count * seeds
         let start = study.subject == nil ? base : nil
         let weightsHash = model(of: study, base: base).weightsHash
-        let work = LongWork("study \(study.card.slug)", of: total, "cells", isCountedBelow: false)
+        let work = LongWork("study \(study.card.slug)", of: total, "runs", isCountedBelow: false)
         defer { work.end() }
         // Seed by seed, so that a study that is stopped has whole comparisons.
         let order = (1...UInt64(seeds)).flatMap { seed in arms.map { (arm: $0, seed: seed) } }
