@@ -28,7 +28,7 @@ public struct ExpertIteration: ImitationRecipe {
         @Setting(.learningRate, paper: "STaR 1e-6 on 6 billion parameters") public var learningRate: Float = 5e-4
         @Setting(.warmUpSteps, paper: "STaR 100") public var warmUpSteps = 5
         @Setting(.plateau) public var plateau = 1.0
-        @Setting("the model that training starts from: continue = the incumbent (RAFT), restart = the base (STaR, ReST-EM)")
+        @Setting("the model that training starts from: continue = the current model (RAFT), restart = the base (STaR, ReST-EM)")
         public var start = RoundSchedule.Start.continue
         @Setting("the optimiser's state between generations: kept or reset") public var optimizer = RoundSchedule.OptimizerMemory.kept
         @Setting("whose responses are learned from: this-round (papers), window:N rounds, or accumulated")

@@ -18,7 +18,7 @@ public struct OneReward: Recipe {
         "The judge compares texts, and the prompt stands for the task; the paper's compares edited images.",
         "Without given preferences the verifier, or each named reward, orders the pairs; the paper's are ordered by people.",
         "The policy learns by GRPO on the judge's probability, since text has no gradient; the paper differentiates through the judge.",
-        "Each problem is judged by one criterion, drawn at random; whether the paper sums or draws them is not confirmed.",
+        "Each problem is judged by one criterion, drawn at random; the paper averages over all criteria (its algorithm 1).",
     ]
 
     public static let metrics = [

@@ -38,7 +38,7 @@ public struct ReMix: Recipe {
         public var replayedShare = 0.4
         @Setting("N, the most rollout batches since a replayed episode was sampled (paper: 2)", 1...100) public var ageLimit = 2
         @Setting(
-            "T: a generation is on-policy if the incumbent has learned from this many batches (paper: 50)", 1...CountLimits.repetitions)
+            "T: a generation is on-policy if the model has learned from this many batches (paper: 50)", 1...CountLimits.repetitions)
         public var mixedSteps = 50
         @Setting("m, the optimiser steps on each batch before the reincarnation; after it there is one (paper: 2)", 1...100)
         public var updatesPerStep = 2
