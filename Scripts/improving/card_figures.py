@@ -144,6 +144,8 @@ def solver_figure(result: Row) -> CardFigure:
         comparison(greedy, "the greedy response"),
         comparison(vote, "one sample" if vote["name"] == "majority of 1" else f"the {vote['name']} samples"),
     ]
+    if run := result.get("criticRun"):
+        findings.insert(0, f"The run that made the critic sampled {run['tokensSampled']:,} tokens and trained on {run['tokensTrained']:,}.")
     return CardFigure("solvers", findings, standing(max(greedy, vote, key=lambda rival: rival["accuracy"]["value"])))
 
 

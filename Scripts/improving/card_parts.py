@@ -153,7 +153,7 @@ PARTS = {
         "strategy/rescued",
         "Another strategy rescued {strategy/rescued:.0%} of the retried attempts, and it learned {selection/kept:.0f} successes.",
     ),
-    "spct": Part("reward", "It imitated {seeds/kept:.0f} judgements, and then {reward:.0%} of its own were right, which gave no signal."),
+    "spct": Part("reward", "It imitated {seeds/kept:.0f} judgements, and then {reward:.0%} of its own were right."),
     "spear": Part("replay/share", REPLAYED),
     "spoc": Part("verdicts/pairs", "After {verdicts/pairs:.0f} repairs, {verdicts/true:.0%} of its own verdicts were true."),
     "sppo": Part("pairs/kept", PAIRS),
@@ -192,9 +192,9 @@ MAIN_FIGURES = {
 CANNOT_JUDGE = "The model cannot judge its own answers to these rows ([criticbench](criticbench.md), [p-true](p-true.md))."
 CANNOT_REVISE = "The model does not improve its drafts of these rows by revising them ([realcritic](realcritic.md))."
 JUDGES_AT_CHANCE = "The gain over the start is only that of learning the form of a judgement: half of them are right by chance."
-HIGH_RATE = (
-    "The plain method does not gain on these rows either. Two recipes that were tried here did better at a quarter of the "
-    "learning rate that `--time` chooses ([measurement](../Scripts/improving/README.md#the-commands-of-the-cards))."
+CANNOT_CALCULATE = (
+    "The model calculates poorly: in 269 samples of the start on problems of one step, only 57 % of the first calculations were exact. "
+    "Plain practice by `online-rft` does not gain on these rows either."
 )
 NO_ANSWERS = "It reads no answers, whereas the plain methods learn from the verifier."
 
@@ -202,7 +202,7 @@ NO_ANSWERS = "It reads no answers, whereas the plain methods learn from the veri
 CAUSES = {
     "agent0": NO_ANSWERS,
     "agent0-vl": "The model cannot verify its steps: it rejects one in every episode, and seldom calls the tool to check.",
-    "agentevolver": "A judge that rejects every step gives no credit to single steps.",
+    "agentevolver": "A judge that rejects every step gives no credit to single steps. The candidate's fall is only four of 34 rows.",
     "alignprop": "The score is the estimate of a fitted network, whose own error the interval leaves out.",
     "anyprefer": "This model was not taught to call tools, and as a judge it never got a result from one.",
     "aspl": "It reads few of the answers, whereas `sft` may read all. The run overran its limit.",
@@ -228,9 +228,9 @@ CAUSES = {
     "internal-consistency": NO_ANSWERS,
     "iterative-deepening": CANNOT_REVISE,
     "ledex": "The model cannot repair its programs.",
-    "lemma": HIGH_RATE,
+    "lemma": CANNOT_CALCULATE,
     "lyra": "The check only tells whether a response is a label, and the repair takes the most similar label.",
-    "math-critique": "Its one generation had only 48 samples, from which the critic did not learn to find a wrong step.",
+    "math-critique": f"Its critic did not learn to find a wrong step. {CANNOT_CALCULATE}",
     "next-search": "In 13 steps DPO did not separate its pairs, with a mean loss of 0.71, and made the right calls less probable too.",
     "psec": "These figures are of the last command. Its two skills were trained before it, so it had over twice the time of `sft`.",
     "raft": "One of so many comparisons may lead by chance, and the other trial on this card found no lead.",
@@ -238,22 +238,26 @@ CAUSES = {
     "relic": "The model does not learn from an earlier episode in its prompt, and six steps do not teach it that.",
     "reseek": "The model cannot judge results, and being asked to do so halved its start: without that question it had 80 %.",
     "rest-mcts": "The run overran its limit.",
-    "rise-errors": HIGH_RATE,
+    "reward-ranker": "Its critic did not learn to rank: a random sample had 30 %, and a perfect choice among its eight 44 %.",
+    "rise-errors": CANNOT_CALCULATE,
     "rise-recursive": CANNOT_REVISE,
     "rlccf": NO_ANSWERS,
     "rlhs": "The model cannot rate its episodes even after reading their outcome, so the pairs prefer wrong ones.",
-    "s3c-math": HIGH_RATE,
+    "s3c-math": CANNOT_CALCULATE,
+    "sail": "Its samples hardly differ: all of a goal's together solved only 1 point more than one. So it imitates what it already does.",
     "se-agent": CANNOT_REVISE,
     "self": "The model cannot criticise its answers, so the card's first command, which teaches that and was left out here, is needed.",
     "self-code-align": "The model cannot write a task with tests, so there was nothing to learn.",
     "self-rationalization": JUDGES_AT_CHANCE,
     "self-redteam": "The model cannot rewrite a request. A program stood for the judge: it asks for the label of the most similar row.",
-    "self-sampled-solutions": HIGH_RATE,
+    "self-sampled-solutions": CANNOT_CALCULATE,
     "sharpening": NO_ANSWERS,
+    "smart": "An episode with a tool takes about a second here, and the candidate's fall is only two of 21 rows.",
+    "spct": JUDGES_AT_CHANCE,
     "spoc": "Give it more time: on a similar job it looped after 11 steps, and gained 18 points [8, 28] after 67 (85 held-out rows).",
     "srpo": "The run overran its limit: the final test, which was fixed at 250 problems, took six minutes.",
     "ssr-zero": NO_ANSWERS,
-    "supercorrect": f"{HIGH_RATE} Without a thought template, only its pairs acted.",
+    "supercorrect": f"{CANNOT_CALCULATE} Without a thought template, only its pairs acted.",
     "surgical-feedback": "Retries rarely succeed with this model: on 16 labels none did for 17 problems, and the command refused to run.",
     "symagent": "Its time allowed 84 episodes, and that of the plain method 576. The run overran its limit.",
     "tsr": NO_ANSWERS,
