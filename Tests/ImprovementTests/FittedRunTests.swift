@@ -52,6 +52,16 @@ struct FittedRunTests {
         #expect(summary.weightsHash != summary.before.weightsHash)
     }
 
+    @Test("ends a job's prompts with a line break for a model without a chat template, unless a format is stated")
+    func conversation() async throws {
+        for (stated, expected) in [([], "lines"), (["conversation=plain"], "plain")] {
+            var request = try request("sft", "generations=1", "recipe.steps=1")
+            request.settings += stated
+            let manifest = try await request.run(in: try scratch.store(expected), environment: environment()).manifest
+            #expect(try ResolvedSettings(of: manifest).run.conversation == expected)
+        }
+    }
+
     @Test("keeps the settings that are stated, even those that equal their default")
     func stated() async throws {
         var request = try request("sft", "generations=2", "recipe.steps=3", "evaluation.samplesPerProblem=2")

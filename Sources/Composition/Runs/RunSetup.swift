@@ -67,9 +67,14 @@ package struct RunSetup: Sendable {
         (asked.teacherPlace, asked.peerPlaces) = (named?.model.place, peers.places)
         let fitter = try await RunFitter(request, as: asked, model: model, programs: programs)
         asked = try request.adopting(try fitter?.modelSettings(for: asked), in: asked, programs: programs)
-        trained = try await TrainedPolicy.of(
-            asked, opened: opened, named: model, notebook: try request.notes.map(Notebook.init(file:)),
-            environment: peers.environment(for: model, in: environment), host: programs)
+        let notebook = try request.notes.map(Notebook.init(file:))
+        let modelEnvironment = peers.environment(for: model, in: environment)
+        func open(_ run: ComposedRun) async throws -> TrainedPolicy {
+            try await TrainedPolicy.of(run, opened: opened, named: model, notebook: notebook, environment: modelEnvironment, host: programs)
+        }
+        var asOpened = try await open(asked)
+        if opened == nil, let withLines = try asked.endingLines(inPlaceOf: asOpened.conversation) { asOpened = try await open(withLines) }
+        trained = asOpened
         try await trained.decode(as: asked.settings.evaluation)
         asked = try request.adopting(try fitter?.tokenLimit(for: asked, on: trained.policy), in: asked, programs: programs)
         asked = try request.fitting(asked, to: trained.policy, programs: programs)
