@@ -56,6 +56,37 @@ struct CompareTests {
         #expect(notes.withLock { $0.contains { $0.contains("1 of 2 have finished") } && !$0.contains { $0.contains("1e-9") } })
     }
 
+    @Test("leaves a model room for its steps if the rows have only results")
+    func roomForSteps() async throws {
+        let base = try #require(try await run(try sums()).standings.first { $0.kind == .base })
+        #expect(base.accuracy.value > 0.3)
+    }
+
+    @Test("resumes an older record without that room, which its finished contestants did not have")
+    func olderRecord() async throws {
+        let request = try sums()
+        let store = try scratch.store()
+        let stopping = environment { if $0.hasPrefix("sft is right") { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } } }
+        await #expect(throws: CancellationError.self) { try await Task { try await request.run(in: store, environment: stopping) }.value }
+        let comparisons = store.folder.appendingPathComponent("comparisons")
+        let folder = try #require(try FileManager.default.contentsOfDirectory(at: comparisons, includingPropertiesForKeys: nil).first)
+        let file = folder.appendingPathComponent("unfinished.json")
+        var record = try JSONDecoder().decode(ComparisonRecord.self, from: Data(contentsOf: file))
+        record.leavesRoom = nil
+        try JSONEncoder().encode(record).write(to: file)
+        let vote = try #require(try await request.run(in: store, environment: environment()).standings.first { $0.name == "vote" })
+        #expect(vote.accuracy.value < 0.1)
+    }
+
+    /// A request on sums that the model solves in two steps.
+    private func sums() throws -> CompareRequest {
+        let rows = (0..<200).map { "arithmetic \(10 + $0 % 20)+\(30 + $0 / 20)+21,\(61 + $0 % 20 + $0 / 20)" }
+        let task = TaskRequest(try scratch.write("sums.csv", ["prompt,answer"] + rows))
+        var request = CompareRequest(["sft", "vote"], task: task, model: "seedling")
+        request.tokens = 12_000
+        return request
+    }
+
     @Test("says that it starts anew if its rows changed after an interruption, and gives each note once")
     func outdated() async throws {
         var draft = try signs("direct", "sft", tokens: 3_000)

@@ -85,8 +85,7 @@ struct RunFitter: Sendable {
         guard var job = run.namedTask.prepared, run.form == TaskForm(), !stated.contains(RunRequest.tokenLimitKey) else { return [:] }
         let parent = run.parent?.task == run.family.card.slug ? run.parent : nil
         let learnsTheForm = parent != nil || run.recipe.taskNeeds.contains(.answers)
-        var tokens = try job.fit(to: policy, leavesRoom: !learnsTheForm)
-        if !learnsTheForm { tokens = min(tokens, max(JSONLTask.defaultMaximumTokens, try job.fit(to: policy))) }
+        var tokens = try learnsTheForm ? job.fit(to: policy) : job.practiceLimit(for: policy)
         if let parent {
             // The parent may have learned longer answers than the given ones.
             let inherited = try ResolvedSettings(of: parent).run.maximumTokens

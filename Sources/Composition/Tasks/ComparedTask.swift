@@ -24,7 +24,10 @@ extension OpenedTask {
         guard let read = prepared else { return try with(maximumTokens: maximumTokens ?? 0) }
         var changed = read
         if isAtEndpoint { changed.prepareForEndpoint() }
-        let limit = try changed.fit(to: policy, maximumTokens: maximumTokens)
+        // A bare result does not show the length of the steps that lead to it.
+        let needsRoom = maximumTokens == nil && [.numbers, .math, .choices].contains(read.job.header.kind)
+        let wanted = needsRoom ? try changed.practiceLimit(for: policy) : maximumTokens
+        let limit = try changed.fit(to: policy, maximumTokens: wanted)
         for note in changed.notes.dropFirst(read.notes.count) { notify("note: " + note) }
         guard isAtEndpoint || changed.job.rows.count < read.job.rows.count else { return try with(maximumTokens: limit) }
         let bytes = try changed.job.file()

@@ -199,6 +199,12 @@ package struct PreparedJob: Sendable {
         }
     }
 
+    /// The token limit of a model that answers in its own words: at most the default, unless the given answers need more.
+    func practiceLimit(for policy: any Policy) throws -> Int {
+        let most = max(JSONLTask.defaultMaximumTokens, try tokenLimit(for: policy, leavesRoom: false))
+        return min(most, try tokenLimit(for: policy, leavesRoom: true))
+    }
+
     /// Checks that the model gets the conversations whole, chooses the token limit, and leaves out rows that exceed its context.
     ///
     /// - Parameters:
@@ -213,19 +219,7 @@ package struct PreparedJob: Sendable {
             throw BadInput("\(files.place(of: row)): " + fault.replacing("--conversation,", with: "--set conversation=NAME,"))
         }
         let header = job.header
-        let responses =
-            header.labels.isEmpty ? job.answered(.train).flatMap { $0.goal?.episode ?? $0.responses } : header.labels
-        let sample = stride(from: 0, to: responses.count, by: max(1, responses.count / 2_000)).map { responses[$0] }
-        let lengths = try sample.map { try policy.encode($0).count }.sorted()
-        var limit = JSONLTask.defaultMaximumTokens
-        if let longest = lengths.last {
-            // A few outliers are not worth the time that a rambling base model would take up to their length.
-            limit = header.labels.isEmpty ? lengths[(lengths.count - 1) * 99 / 100] * 5 / 4 + 8 : longest
-        }
-        // A few recorded episodes do not show the longest turn that a goal needs.
-        if header.harness != nil, let longest = lengths.last { limit = max(limit, 3 * longest / 2, 64) }
-        if leavesRoom { limit = max(limit, [.numbers, .math, .choices, .programs, .calculations].contains(header.kind) ? 512 : 64) }
-        limit = maximumTokens ?? max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
+        let limit = try maximumTokens ?? tokenLimit(for: policy, leavesRoom: leavesRoom)
         if let reason = OpenedTask.tooLong(limit, contextLength: policy.contextLength) { throw BadInput(reason) }
         let frame = try policy.prompt(for: "").count
         let tooLong = try shown.filter { row in
@@ -244,13 +238,31 @@ package struct PreparedJob: Sendable {
         guard 5 * tooLong.count <= job.rows.count else {
             throw BadInput(
                 "\(files.place(of: first)): this row and \(counted(tooLong.count - 1, "other")) \(cause); shorten "
-                    + "them, or take another --model"
+                    + "them, lower --maximum-tokens, or take another --model"
             )
         }
         notes.append("\(counted(tooLong.count, "row")) left out that \(cause) (\(files.place(of: first)))")
         let prompts = Set(tooLong.map(\.prompt))
         job.rows.removeAll { prompts.contains($0.prompt) }
         return limit
+    }
+
+    /// The most tokens of a response, by the lengths of the given answers.
+    private func tokenLimit(for policy: any Policy, leavesRoom: Bool) throws -> Int {
+        let header = job.header
+        let responses =
+            header.labels.isEmpty ? job.answered(.train).flatMap { $0.goal?.episode ?? $0.responses } : header.labels
+        let sample = stride(from: 0, to: responses.count, by: max(1, responses.count / 2_000)).map { responses[$0] }
+        let lengths = try sample.map { try policy.encode($0).count }.sorted()
+        var limit = JSONLTask.defaultMaximumTokens
+        if let longest = lengths.last {
+            // A few outliers are not worth the time that a rambling base model would take up to their length.
+            limit = header.labels.isEmpty ? lengths[(lengths.count - 1) * 99 / 100] * 5 / 4 + 8 : longest
+        }
+        // A few recorded episodes do not show the longest turn that a goal needs.
+        if header.harness != nil, let longest = lengths.last { limit = max(limit, 3 * longest / 2, 64) }
+        if leavesRoom { limit = max(limit, [.numbers, .math, .choices, .programs, .calculations].contains(header.kind) ? 512 : 64) }
+        return max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
     }
 }
 

@@ -15,7 +15,7 @@ import Texts
 struct Arena {
     let request: CompareRequest
     let host: ProgramHost
-    let task: OpenedTask
+    private(set) var task: OpenedTask
     /// The model as it was named or chosen, and by a name that pins its commit.
     let modelName: String, exactModel: String
     /// The model that recipes train; nil at an endpoint and for a run of notes.
@@ -171,6 +171,12 @@ struct Arena {
         return zip(solutions, rows).map { solution, row in
             measure.statistics(ofApplied: solution.response, isTruncated: solution.completion.stopReason == .length, to: row)
         }
+    }
+
+    /// Limits the responses of a job to the length of its given answers, unless the user has stated a limit.
+    mutating func limitToGivenAnswers() throws {
+        guard var job = task.prepared else { return }
+        task = try task.with(maximumTokens: try job.fit(to: policy, maximumTokens: request.task.maximumTokens))
     }
 
     /// The task as other commands name it.

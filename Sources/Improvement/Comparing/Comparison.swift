@@ -29,9 +29,11 @@ final class Comparison {
     /// Bad input is refused before anything is written.
     init(_ request: CompareRequest, of lineUp: LineUp, host: ProgramHost, store openStore: (Bool) throws -> RunStore?) async throws {
         let (notify, clock) = (host.environment.notify, host.environment.world.clock), opening = Stopwatch(clock: clock)
-        arena = try await Arena(request, of: lineUp, host: host)
-        let stored = try openStore(false).map { [arena] in ComparisonFolder(of: arena, in: $0) }
+        var opened = try await Arena(request, of: lineUp, host: host)
+        let stored = try openStore(false).map { ComparisonFolder(of: opened, in: $0) }
         let earlier = try stored?.record()
+        if let earlier, earlier.leavesRoom == nil { try opened.limitToGivenAnswers() }
+        arena = opened
         if earlier == nil, let outdated = try stored?.outdated() {
             notify(
                 "note: this comparison starts anew, since the program's version, the model, the verifier or the rows have changed after "

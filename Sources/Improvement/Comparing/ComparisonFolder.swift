@@ -15,6 +15,8 @@ struct ComparisonRecord: Sendable, Codable {
     var outcomes: [ContestantOutcome] = []
     /// The seconds spent up to this record.
     var seconds = 0.0
+    /// Whether responses have room for steps before their result; nil in older records, whose contestants had none.
+    var leavesRoom: Bool? = true
 }
 
 /// The folder of a comparison in a store: the rows of its job, its plot, and its record until it is finished.
