@@ -84,12 +84,13 @@ extension TaskExamination {
     /// The findings as text.
     func text(color: TerminalColor) -> String {
         let shares = Split.allCases.map { "\(splits[$0.rawValue] ?? 0) \($0.rawValue)" }.joined(separator: ", ")
-        let again = repetitions.first.map { "\(repetitions.count) left out (\(unit) \($0.line) repeats \(unit) \($0.earlier))" } ?? "none"
+        let again = repetitions.first.map { "\(repetitions.count) left out (\(unit) \($0.line) repeats \(unit) \($0.earlier))" }
         var rows = [
             ["file", file], ["SHA-256", contentHash], ["problems", "\(problems): \(shares)"],
             ["levels", levels.map { "\($0.number) (\($0.summary))" }.joined(separator: ", ")],
-            ["verifier", "\(verifier), \(trial)"], ["repetitions", again],
+            ["verifier", "\(verifier), \(trial)"],
         ]
+        if let again { rows.append(["repetitions", again]) }
         if let firstProblem { rows.append(["first problem", firstProblem.text]) }
         if let ranking { rows.append(ranking.row) }
         if let guessedEncoding, let guessedText {
