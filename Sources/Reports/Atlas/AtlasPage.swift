@@ -60,9 +60,8 @@ public enum AtlasPage {
         | out of reach | The model lacks an ability that the claim presupposes, or the baseline does not behave as presupposed. |
         | ours | As reproduced, but the source states no result, so the claim is ours. |
 
-        A study stays undecided if its seeds vary too much to tell its effect from the smallest one that counts; halving an interval
-        takes four times the seeds. Those that are out of reach need a model that can judge or revise its answers, or a task on which
-        the baseline learns or forgets.
+        A study stays undecided if its seeds vary too much for its effect. Those out of reach need a model that can judge or revise,
+        or a baseline that learns or forgets.
 
         A verdict is about the paper's claim. The first of these *findings* that applies follows it:
 
