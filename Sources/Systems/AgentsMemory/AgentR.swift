@@ -282,6 +282,7 @@ extension AgentR: Studied {
                     "The base model's demonstrations contain mistakes and recoveries, as its demonstrator errs once in five moves.",
                 ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054, isOtherDesign: true)
             ).comparing("agent-r", with: "good only"),
+            tuning: RateTuning("good only", among: [1e-4, 3e-4, 1e-3]),
             criteria: [
                 .exceeds("recovers better", "agent-r", over: "good only", on: "recovery", weight: .core),
                 .exceeds("revises in time", "agent-r", over: "direct revision", on: "recovery", weight: .core),
@@ -296,13 +297,15 @@ extension AgentR: Studied {
                 .matches("as many examples as good only", "agent-r", "good only", on: "lessons", within: 30, weight: .reported),
                 .matches("as many examples as direct revision", "agent-r", "direct revision", on: "lessons", within: 30, weight: .reported),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let (generations, problems) = (scale.pick(3, quick: 1), scale.pick(300, quick: 8))
             let course = ["task": "keydoor", "levels": "1,2", "generations": "\(generations)", "problems": "\(problems)"]
             let judged = Settings().with {
                 // In the quick form, too, trees are large enough that there are some splices.
                 ($0.problems, $0.searchRounds) = scale.pick((100, 60), quick: (12, 100))
-                ($0.goodPerProblem, $0.lessons, $0.learningRate) = (6, scale.pick(200, quick: 32), 3e-4)
+                $0.goodPerProblem = 6
+                $0.lessons = scale.pick(200, quick: 32)
+                $0.learningRate = learningRate
             }
             func arm(_ name: String, _ summary: String, _ transition: Transition) throws -> StudyArm {
                 let settings = judged.with { ($0.transition, $0.replays) = (transition, transition == .none) }

@@ -206,6 +206,7 @@ extension RewardRanker: Studied {
                     "The verdict is on hard negatives alone. The generator ends far below one that imitates verified answers.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.019)
             ).comparing("reward-ranker", with: "expert iteration").addingSeeds(upTo: 8),
+            tuning: RateTuning("expert iteration", among: [2e-4, 5e-4, 1e-3]),
             on: .translation.with { $0.generations = 2 },
             criteria: [
                 .baselineLearns("random negatives", on: "quality"),
@@ -218,7 +219,7 @@ extension RewardRanker: Studied {
                 .exceeds("hard negatives help", name, over: "random negatives", on: "quality", weight: .core),
                 .exceeds("beats imitation of what is right", name, over: "expert iteration", on: "quality", weight: .reported),
             ]
-        ) { track in
+        ) { track, learningRate in
             var ranked = Settings()
             (ranked.problems, ranked.samplesPerProblem) = (track.scale.pick(512, quick: 16), 8)
             (ranked.steps, ranked.problemsPerStep) = (track.scale.pick(12, quick: 2), track.scale.pick(32, quick: 4))
@@ -230,6 +231,7 @@ extension RewardRanker: Studied {
                 track.base,
                 try track.arm("expert iteration", nil, ExpertIteration.self) {
                     ($0.problems, $0.start, $0.optimizer, $0.pool) = (all, .restart, .reset, .accumulated)
+                    $0.learningRate = learningRate
                 },
                 try track.arm("random negatives", "the ranker learns from any wrong responses", RewardRanker.self, random),
                 try track.arm(name, nil, RewardRanker.self, ranked),

@@ -110,11 +110,12 @@ extension CREAM: Studied {
                     StudyQuantity("reward/rank_correlation", title: "rank correlation of own reward and truth", unit: .number),
                 ],
                 notes: [
-                    "All arms first learn the same right answers, in a generation of their own.",
+                    "All arms first learn the same right answers, in a generation of their own; only 'tuned labels' has another rate.",
                     "Within a generation the mean agreement is one constant for all pairs: the control of trusting each pair by itself.",
                     "Pilots on translation, countdown and choices found no task on which the model's own reward keeps ranking well.",
                 ], seeds: 5
-            ).comparing("cream", with: "labels only", "self-rewarding"),
+            ).comparing("cream", with: "tuned labels", "self-rewarding"),
+            tuning: RateTuning("tuned labels", among: [1e-4, 2e-4, 5e-4, 1e-3]),
             on: .arithmetic.with { ($0.generations, $0.quickGenerations) = (4, 2) },
             criteria: [
                 .isPositive("ranks its responses", "cream", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),
@@ -127,12 +128,15 @@ extension CREAM: Studied {
                 .learns("cream", on: "mean@8"),
                 .exceeds("it matters which pairs are trusted", "pair by pair", over: "cream", on: "mean@8", weight: .reported),
             ]
-        ) { track in
-            [
-                track.base,
-                try track.with { $0.generations = 1 }.arm(
-                    "labels only", "learns the right answers and stops", CREAM.self, Settings().with { $0.trust = .mean },
-                    budget: .own(because: "it samples nothing")),
+        ) { track, learningRate in
+            let once = track.with { $0.generations = 1 }
+            let labels = Settings().with { $0.trust = .mean }
+            let budget = StudyArm.Budget.own(because: "it samples nothing")
+            return [
+                track.base, try once.arm("labels only", "learns the right answers and stops", CREAM.self, labels, budget: budget),
+                try once.arm(
+                    "tuned labels", "the same at its best learning rate", CREAM.self, labels.with { $0.learningRate = learningRate },
+                    budget: budget),
                 try track.arm("self-rewarding", "trusts its ranking wholly", CREAM.self) { $0.trust = .full },
                 try track.arm("cream", nil, CREAM.self) { $0.trust = .mean },
                 try track.arm("pair by pair", "trusts each pair as two models agree on its problem", CREAM.self) { $0.trust = .each },

@@ -106,6 +106,7 @@ extension SCoRe: Studied {
                     "Δ is not accuracy: a gain between attempts that comes from first attempts which learned less is no gain.",
                 ], draw: 1
             ).comparing("score", with: "single-stage", "pair-sft", "star", on: "acc_t2"),
+            tuning: RateTuning("pair-sft", among: [2e-4, 5e-4, 1e-3], by: "acc_t2"),
             on: .arithmetic.with { ($0.generations, $0.end, $0.curve) = (1, (200, 4), (200, 4)) }.revising(problems: 400),
             criteria: [
                 .isPositive("corrects", "score", on: "delta", weight: .required),
@@ -124,11 +125,14 @@ extension SCoRe: Studied {
                 .exceeds("ends above fine-tuning on pairs", "score", over: "pair-sft", on: "acc_t2", weight: .reported),
                 .exceeds("ends above multi-turn STaR", "score", over: "star", on: "acc_t2", weight: .reported),
             ]
-        ) { track in
+        ) { track, learningRate in
             var score = Settings()
             score.learningRate = 4e-4
             if track.scale == .quick { (score.steps, score.stageOneSteps, score.problemsPerStep) = (2, 1, 4) }
-            let pairs = CorrectionSFT.Settings().with { $0.problems = score.steps * score.problemsPerStep }
+            let pairs = CorrectionSFT.Settings().with {
+                $0.problems = score.steps * score.problemsPerStep
+                $0.learningRate = learningRate
+            }
             return [
                 track.base, try track.arm("score", "both stages, with the bonus", SCoRe.self, score),
                 try track.arm(

@@ -61,7 +61,7 @@ struct LyraStudy: StandaloneStudy {
                 "All arms use one model that was taught to answer after an error message. "
                     + "In the study of Self-Debug, such a model did not gain from the message.",
             ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.019)
-        ).comparing("lyra", with: "new samples").addingSeeds(upTo: 16)
+        ).comparing("lyra", with: "new samples").tuningTemperature(of: "new samples").addingSeeds(upTo: 16)
     }
 
     var criteria: [StudyCriterion] {
@@ -75,13 +75,20 @@ struct LyraStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        try StudyArm.atResamplingTemperature(scale, by: Self.inTokens, arms(_:temperature:))
+    }
+
+    private func arms(_ scale: StudyScale, temperature: Float) -> [StudyArm] {
         let arms: [(name: String, summary: String, corrections: Int?)] = [
             ("new samples", "begins afresh after each failure", nil), ("tools", "tries the repairs, then begins afresh", 0),
             ("lyra", "tries the repairs, then answers again after the error message", 5),
         ]
         let (count, budget) = (scale.pick(200, quick: 6), 9)
         return arms.map { name, summary, corrections in
-            let settings = ["problems": "\(count)", "budget": "\(budget)", "corrections": corrections.map(String.init) ?? "no repairs"]
+            let settings = [
+                "problems": "\(count)", "budget": "\(budget)", "corrections": corrections.map(String.init) ?? "no repairs",
+                "temperature": "\(temperature)",
+            ]
             return StudyArm(name, summary, settings: settings) { bench in
                 let family = CountdownFamily(), problems = try bench.problems(count, of: family, levels: [1, 2])
                 guard let rules = family.questionCheck else { preconditionFailure("countdown shows its rules") }
@@ -90,7 +97,7 @@ struct LyraStudy: StandaloneStudy {
                     if let corrections { RepairSearch(check: rules, repairs: tools, corrections: corrections) } else {
                         CriticSearch(by: rules)
                     }
-                let found = try await bench.measure(solver, samples: budget, on: problems, of: family, at: 1)
+                let found = try await bench.measure(solver, samples: budget, on: problems, of: family, at: temperature)
                 var measurements = Measurements()
                 measurements[Self.inTokens] = found.share { $0.tokens <= 200 }
                 measurements[Self.inAttempts] = found.share { $0.attempts <= 4 }

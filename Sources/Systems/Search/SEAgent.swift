@@ -103,7 +103,7 @@ struct SEAgentStudy: StandaloneStudy {
                     + "two, of three or four in all.",
                 "Left out: rewards for the quality of reasoning, and summaries of trajectories.",
             ], seeds: 4
-        ).comparing("se-agent", with: "independent")
+        ).comparing("se-agent", with: "independent").tuningTemperature(of: "independent")
     }
 
     /// An arm: how many failed trajectories may be shown before an answer, in training and in use.
@@ -132,12 +132,16 @@ struct SEAgentStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        try StudyArm.atResamplingTemperature(scale, by: card.quantity.measurement, arms(_:temperature:))
+    }
+
+    private func arms(_ scale: StudyScale, temperature: Float) throws -> [StudyArm] {
         let (count, samples) = (scale.pick(250, quick: 10), scale.pick(20, quick: 6))
         return try Self.arms.map { name, summary, shown in
             var teaching = Teacher.Settings()
             (teaching.roles, teaching.attempts) = ([shown == 0 ? .answer : .repair], max(1, shown))
             teaching.problems = scale.pick(600, quick: 16)
-            return try .retrying(name, summary, taught: teaching, samples: samples, problems: count) {
+            return try .retrying(name, summary, taught: teaching, samples: samples, problems: count, temperature: temperature) {
                 Self.solver(showing: shown, by: $0)
             } figures: { found in
                 var measurements = Measurements()

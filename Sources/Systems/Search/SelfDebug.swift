@@ -50,7 +50,7 @@ struct SelfDebugStudy: StandaloneStudy {
                 "An attempt sees the one before it and no earlier ones, whereas the paper keeps all.",
                 "Reading earlier attempts costs tokens too: the figure at equal tokens includes this cost of feedback.",
             ], seeds: 4
-        ).comparing("told what is wrong", with: "new samples")
+        ).comparing("told what is wrong", with: "new samples").tuningTemperature(of: "new samples")
     }
 
     /// An arm: the role in which the model answers after a failed attempt, in training and in use.
@@ -77,11 +77,15 @@ struct SelfDebugStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        try StudyArm.atResamplingTemperature(scale, by: card.quantity.measurement, arms(_:temperature:))
+    }
+
+    private func arms(_ scale: StudyScale, temperature: Float) throws -> [StudyArm] {
         let (count, samples) = (scale.pick(300, quick: 10), scale.pick(24, quick: 6))
         return try Self.arms.map { name, summary, role in
             var teaching = Teacher.Settings()
             (teaching.roles, teaching.problems) = ([role], scale.pick(900, quick: 16))
-            return try .retrying(name, summary, taught: teaching, samples: samples, problems: count) { rules in
+            return try .retrying(name, summary, taught: teaching, samples: samples, problems: count, temperature: temperature) { rules in
                 role == .answer ? CriticSearch(by: rules) as any Solver : RefineAgainstErrors(by: rules, tellsFault: role == .repair)
             } figures: { found in
                 var measurements = Measurements()

@@ -11,6 +11,9 @@ struct BaselineComparison: Sendable, Hashable, Codable {
     var alternatives: [String] = []
     var lowerIsBetter = false
 
+    /// The name of another way to use a baseline, and of the arm that is tuned for it, if the study has one.
+    static func name(of baseline: String, for figure: String) -> String { "\(baseline), \(figure)" }
+
     /// The lead over the baseline with the best mean; the arm `base` competes too, since doing nothing is a plain method.
     func lead(in results: StudyResults, card: StudyCard) throws(StudyError) -> StudyLead {
         let unit = results.unit(of: measurement)
@@ -25,14 +28,16 @@ struct BaselineComparison: Sendable, Hashable, Codable {
         if baselines.isEmpty { return lead(try results.estimate(measurement, of: arm), over: "vote", isUntuned: false) }
 
         let hasUntunedArms = card.baselineTuning == nil && card.baselines != .nothingToTune
+        let tunedFigure = alternatives.first { $0 == card.tunedFigure } ?? measurement
         let own = (measurement: measurement, arm: arm)
         var leads: [StudyLead] = []
         for baseline in baselines + (results.cells["base"] == nil ? [] : ["base"]) {
             for figure in [measurement] + alternatives {
-                let isUntuned = card.tunedBaseline.map { $0 != baseline || figure != measurement } ?? hasUntunedArms
-                let other = (measurement: figure, arm: baseline)
+                let name = figure == measurement ? baseline : Self.name(of: baseline, for: figure)
+                let hasOwnArm = name != baseline && results.cells[name] != nil
+                let isUntuned = card.tunedBaseline.map { $0 != baseline || (figure != tunedFigure && !hasOwnArm) } ?? hasUntunedArms
+                let other = (measurement: figure, arm: hasOwnArm ? name : baseline)
                 let difference = try lowerIsBetter ? results.difference(other, minus: own) : results.difference(own, minus: other)
-                let name = figure == measurement ? baseline : "\(baseline), \(figure)"
                 leads.append(lead(difference.estimate, over: name, isUntuned: isUntuned && baseline != "base"))
             }
         }

@@ -5,18 +5,27 @@
 struct RateTuning: Sendable {
     fileprivate let baseline: String
     private let rates: [Float]
-    private let measurement: String?
+    fileprivate let measurement: String?
+    private let alternative: String?
 
-    /// - Parameter measurement: The figure of which the best rate gives most; nil for the study's quantity.
-    init(_ baseline: String, among rates: [Float] = [3e-5, 1e-4, 3e-4, 1e-3], by measurement: String? = nil) {
+    /// - Parameters:
+    ///   - measurement: The figure of which the best rate gives most; nil for the study's quantity.
+    ///   - alternative: The figure of another way to use the baseline. One more arm takes the best rate for it, from the same trials.
+    init(
+        _ baseline: String, among rates: [Float] = [3e-5, 1e-4, 3e-4, 1e-3], by measurement: String? = nil,
+        andFor alternative: String? = nil
+    ) {
         self.baseline = baseline
         self.rates = rates
         self.measurement = measurement
+        self.alternative = alternative
     }
 
     /// The sentence for the card.
     fileprivate var text: String {
-        "'\(baseline)' takes the best of the learning rates \(rates.map { "\($0)" }.joined(separator: ", ")) on another draw of problems. "
+        let tried = rates.map { "\($0)" }.joined(separator: ", ")
+        let again = alternative.map { "'\(BaselineComparison.name(of: baseline, for: $0))' takes the best of them for that figure. " }
+        return "'\(baseline)' takes the best of the learning rates \(tried) on another draw of problems. \(again ?? "")"
             + "The other arms are not tuned for themselves: they take the same rate, or keep one that was fixed beforehand."
     }
 
@@ -34,18 +43,27 @@ struct RateTuning: Sendable {
         guard dependsOnRate(baseline) else {
             throw StudyError.badArms(study: card.slug, reason: "it tunes '\(baseline)', which is no arm with that rate among its settings")
         }
-        return try scaled.prefix(scaled.count / rates.count).map { arm in
+        let arms: [StudyArm] = try scaled.prefix(scaled.count / rates.count).map { arm in
             guard dependsOnRate(arm.name) else { return arm }
             return try .tuned(
                 scale, by: measurement ?? card.quantity.measurement, like: { candidates(baseline, $0) },
                 among: { candidates(arm.name, $0) })
         }
+        guard let alternative else { return arms }
+        let again = try StudyArm.tuned(scale, by: alternative, among: { candidates(baseline, $0) })
+        let name = BaselineComparison.name(of: baseline, for: alternative)
+        let summary = "'\(baseline)' at the best learning rate for '\(alternative)'"
+        return arms + [StudyArm(name, summary, budget: again.budget, settings: again.settings, run: again.run)]
     }
 }
 
 extension StudyCard {
     /// The card of a study whose baseline is tuned.
-    func tuned(by tuning: RateTuning) -> StudyCard { self.tuning(tuning.baseline, tuning.text) }
+    func tuned(by tuning: RateTuning) -> StudyCard {
+        var card = self.tuning(tuning.baseline, tuning.text)
+        card.tunedFigure = tuning.measurement
+        return card
+    }
 
     /// The card of a study that tunes one of its baselines, as the sentence says.
     package func tuning(_ baseline: String, _ sentence: String) -> StudyCard {

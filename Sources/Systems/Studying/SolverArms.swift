@@ -34,17 +34,19 @@ extension StudyArm {
     ///   - samples: The budget of a question, in responses of the greatest length.
     ///   - figures: The study's own measurements, in addition to the common ones.
     static func retrying(
-        _ name: String, _ summary: String, taught teaching: Teacher.Settings, samples: Int, problems count: Int,
+        _ name: String, _ summary: String, taught teaching: Teacher.Settings, samples: Int, problems count: Int, temperature: Float,
         by solver: @escaping @Sendable (_ rules: ResponseCheck<FromQuestion>) -> any Solver,
         figures: @escaping @Sendable (SolverMeasurement) -> Measurements
     ) throws -> StudyArm {
         try teaching.validate()
-        let settings = text(of: teaching, in: Teacher.self).merging(["problems": "\(count)", "budget": "\(samples)"]) { $1 }
+        let answering = ["problems": "\(count)", "budget": "\(samples)", "answering temperature": "\(temperature)"]
+        let settings = text(of: teaching, in: Teacher.self).merging(answering) { $1 }
         return StudyArm(name, summary, settings: settings) { bench in
             let (family, levels) = (CountdownFamily(), [1, 2])
             try await bench.train(Teacher(settings: teaching), on: family, levels: levels, generations: 1)
             guard let rules = family.questionCheck else { preconditionFailure("countdown shows its rules") }
-            let found = try await bench.measure(solver(rules), samples: samples, on: family, levels: levels, problems: count)
+            let found = try await bench.measure(
+                solver(rules), samples: samples, on: family, levels: levels, problems: count, temperature: temperature)
             var measurements = figures(found)
             measurements["solved in 500 tokens"] = found.share { $0.tokens <= 500 }
             measurements["solved"] = found.solver.meanShare
@@ -80,6 +82,31 @@ extension StudyArm {
         } among: { scale in
             temperatures.map { arm(scale, $0) }
         }
+    }
+}
+
+extension StudyArm {
+    /// The temperatures for new samples under a check, which gain more from variety than a vote does.
+    fileprivate static let resamplingTemperatures: [Float] = [0.7, 1, 1.3]
+
+    /// Arms at the temperature at which the first of them, which draws new samples, has its best figure.
+    static func atResamplingTemperature(
+        _ scale: StudyScale, by measurement: String, _ arms: @escaping @Sendable (StudyScale, Float) throws -> [StudyArm]
+    ) throws -> [StudyArm] {
+        @Sendable func candidates(_ index: Int, _ scale: StudyScale) throws -> [StudyArm] {
+            try resamplingTemperatures.map { try arms(scale, $0)[index] }
+        }
+        return try arms(scale, 1).indices.map { index in
+            try tuned(scale, by: measurement, like: { try candidates(0, $0) }, among: { try candidates(index, $0) })
+        }
+    }
+}
+
+extension StudyCard {
+    /// The card of a study whose arms are `atResamplingTemperature`.
+    func tuningTemperature(of baseline: String) -> StudyCard {
+        let tried = StudyArm.resamplingTemperatures.map { "\($0)" }.joined(separator: ", ")
+        return tuning(baseline, "'\(baseline)' takes the best of the temperatures \(tried) on another draw, and the other arms the same.")
     }
 }
 

@@ -22,6 +22,8 @@ public struct StudyCard: Sendable, Hashable, Codable {
     public internal(set) var baselineTuning: String?
     /// The only baseline that was tuned; nil if all were, or none.
     var tunedBaseline: String?
+    /// The figure by which it is tuned; nil for the one that is compared.
+    var tunedFigure: String?
     /// The units of figures whose names do not give them.
     public private(set) var units: [String: StudyUnit] = [:]
     /// The figure by which the arms are shown.
@@ -137,6 +139,7 @@ extension StudyCard {
         maximumSeeds = try container.decodeIfPresent(Int.self, forKey: .maximumSeeds)
         comparison = try container.decodeIfPresent(BaselineComparison.self, forKey: .comparison)
         tunedBaseline = try container.decodeIfPresent(String.self, forKey: .tunedBaseline)
+        tunedFigure = try container.decodeIfPresent(String.self, forKey: .tunedFigure)
         baselineTuning = try container.decodeIfPresent(String.self, forKey: .baselineTuning)
         (clauses, planned, departures) = try (field(.clauses, or: []), field(.planned, or: []), field(.departures, or: []))
         (baselines, units) = try (field(.baselines, or: .untuned), field(.units, or: [:]))
