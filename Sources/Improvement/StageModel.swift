@@ -48,8 +48,8 @@ struct StageModel {
         }
     }
 
-    /// - Parameter endsLines: Whether a model without a chat template is asked in the format `lines`. Without a line break, the prompt
-    ///   `15+2` with its answer `17` would begin like the prompt `15+21`. Jobs of format 1 have it in their prompts.
+    /// - Parameter endsLines: Whether a model without a chat template is asked in the format `lines`. Jobs of format 1 have the line
+    ///   break in their prompts.
     init(_ name: String, request: ImprovementRequest, instruction: String, endsLines: Bool, host: ProgramHost) async throws {
         let start = try request.start(in: host.environment)
         let inherited: [String: String] = try start?.run?.manifest.modelSettings() ?? host.environment.promptSettings(ofExport: name)
@@ -65,13 +65,14 @@ struct StageModel {
             }
             return request.precision ?? (withAdapter ? .fastest : .exact)
         }
+        let choosesLines = endsLines && overrides["conversation"] == nil
         func opened(withAdapter: Bool) async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
             var own = (withAdapter ? TrainingDefaults.adapter : [:]).merging(["seed": "\(request.seed)", "instruction": instruction]) { $1 }
             own["precision"] = try precision(withAdapter: withAdapter).rawValue
             let all = own.merging(overrides.filter { !$0.key.hasPrefix("recipe.") }) { $1 }
             let settings = try ResolvedSettings(of: SFT.self, changes: SettingsChanges(assignments: all.map { "\($0)=\($1)" }.sorted()))
             let policy = try await TrainedPolicy(
-                name, settings: settings.run, backend: settings.backend, environment: host.environment, host: host
+                name, settings: settings.run, endsLines: choosesLines, backend: settings.backend, environment: host.environment, host: host
             ) {
                 if $0.place != .endpoint { try settings.backend.validate(for: [$0.place]) }
             }
@@ -85,10 +86,7 @@ struct StageModel {
             hasAdapter = false
             model = try await opened(withAdapter: false)
         }
-        if endsLines, overrides["conversation"] == nil, model.policy.conversation == ConversationFormat.plain.name {
-            overrides["conversation"] = ConversationFormat.lines.name
-            model = try await opened(withAdapter: hasAdapter)
-        }
+        if model.policy.conversation == ConversationFormat.lines.name { overrides["conversation"] = model.policy.conversation }
         (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
         self.precision = try precision(withAdapter: hasAdapter)
         let statedBatch: Int? = overrides["recipe.sequencesPerStep"].flatMap { Int($0) }

@@ -147,7 +147,7 @@ struct TeacherAsking {
         let meter = SpendingMeter(limit: Spending(seconds: 1e9, calls: calls - answers.count, tokens: Spending.unlimited)) { 0 }
         host.spending = meter
         let policy = try await teacher.policy(
-            settings: try RemoteSettings.resolved(request.backendSettings, for: [teacher.model]), host: host)
+            settings: try RemoteSettings.resolved(request.backendSettings, for: [teacher.model]), endsLines: true, host: host)
         environment.notify(
             "Asking the teacher, in at most \(counted(meter.limit.calls, "call")). After an interruption the same command continues.")
         let openRows = (checks.map(\.prompt) + prompts).count(where: isOpen)

@@ -62,6 +62,22 @@ struct FittedRunTests {
         }
     }
 
+    @Test("gives a teacher without a chat template that line break, unless its run has recorded none")
+    func teacherConversation() async throws {
+        var request = try request("sft", "generations=1", "recipe.steps=1")
+        request.teacher = "sapling"
+        let manifest = try await request.run(in: try scratch.store(), environment: environment()).manifest
+        #expect(manifest.versions[RunTeacher.linesKey] == "lines")
+
+        let teacher = try #require(try await RunTeacher("sapling", environment: environment()))
+        for (endsLines, expected) in [(true, "1 + 1\n"), (false, "1 + 1")] {
+            let policy = try await ProgramHost.with(in: environment()) {
+                try await teacher.policy(settings: try ResolvedSettings(of: manifest).backend, endsLines: endsLines, host: $0)
+            }
+            #expect(policy.decode(try policy.prompt(for: "1 + 1")).hasSuffix(expected))
+        }
+    }
+
     @Test("keeps the settings that are stated, even those that equal their default")
     func stated() async throws {
         var request = try request("sft", "generations=2", "recipe.steps=3", "evaluation.samplesPerProblem=2")

@@ -74,6 +74,22 @@ struct PeerRunTests {
         #expect(message.contains("other adapter settings") && message.contains("adapter.rank=2"), "\(message)")
     }
 
+    @Test("a peer without a chat template gets a line break after a job's prompts, also when it is resumed")
+    func lineBreak() async throws {
+        let usual = try await request(generations: 1).run(in: store, environment: environment).manifest
+        #expect(usual.versions["peer-1 conversation"] == "plain")
+
+        let rows = (0..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,sum" : "* 1,times")" }
+        var onRows = request()
+        onRows.task = TaskRequest(try scratch.write("signs.csv", ["text,label"] + rows))
+        onRows.settings.removeAll { $0.hasPrefix("levels=") }
+        let manifest = try await onRows.run(in: store, environment: environment).manifest
+        #expect(manifest.versions["peer-1 conversation"] == "lines")
+        let id = try await stopped(onRows)
+        _ = try await RunRequest.resume(id, in: store, environment: environment)
+        #expect(try weights(of: id) == weights(of: manifest.runID))
+    }
+
     @Test("a peer of another shape and tokenizer is resumed bit for bit, and exported on its own base", arguments: [0, 2])
     func resumedAndExported(rank: Int) async throws {
         let folder = try smallModel(), request = request("comas", peers: [folder], rank: rank)

@@ -119,7 +119,7 @@ public struct RunSettings: Sendable, Hashable, Codable {
             "seed": "root of all random draws: equal seeds give equal runs",
             "levels": "levels of the task to mix evenly, such as 1,2; empty = the task's default",
             "maximumTokens": "token limit of a response for a task from a file, in training and evaluation; 0 = 256",
-            "conversation": "how the model is prompted: auto (by its chat template, else plain) or a format's name, such as chatml",
+            "conversation": "the prompt format: auto (the chat template, else plain, or lines for a job) or a name, such as chatml",
             "instruction": "the system message of every conversation; empty = the conversation format's default",
             "precision": "exact (fp32), or fastest: 16-bit products with the frozen weights under an adapter",
         ]

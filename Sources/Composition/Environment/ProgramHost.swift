@@ -200,7 +200,7 @@ extension ProgramHost {
     ) async throws -> OpenAIPolicy {
         let form: OpenAIOptions.Form
         switch conversation {
-        case ConversationFormat.automatic: form = .chat
+        case _ where ConversationFormat.isAutomatic(conversation): form = .chat
         case ConversationFormat.plain.name: form = .text
         default:
             throw SettingsError.outOfRange(

@@ -82,10 +82,10 @@ struct RunFitter: Sendable {
     ///
     /// Other tasks keep theirs, as does a job with attempts, rewards or judging, whose responses may differ from those answers.
     func tokenLimit(for run: ComposedRun, on policy: any Policy) throws -> [String: String] {
-        guard var job = run.namedTask.prepared, run.form == TaskForm(), !stated.contains(RunRequest.tokenLimitKey) else { return [:] }
+        guard let job = run.namedTask.prepared, run.form == TaskForm(), !stated.contains(RunRequest.tokenLimitKey) else { return [:] }
         let parent = run.parent?.task == run.family.card.slug ? run.parent : nil
         let learnsTheForm = parent != nil || run.recipe.taskNeeds.contains(.answers)
-        var tokens = try learnsTheForm ? job.fit(to: policy) : job.practiceLimit(for: policy)
+        var tokens = try learnsTheForm ? job.tokenLimit(for: policy) : job.practiceLimit(for: policy)
         if let parent {
             // The parent may have learned longer answers than the given ones.
             let inherited = try ResolvedSettings(of: parent).run.maximumTokens

@@ -68,7 +68,7 @@ package struct ResolvedModel: Sendable {
 
     /// The format, and the instruction of an export whose card holds both, since its chat template cannot write them.
     private func prompting(_ options: Options) throws -> (format: String, instruction: String?) {
-        guard options.conversation == ConversationFormat.automatic else { return (options.conversation, nil) }
+        guard ConversationFormat.isAutomatic(options.conversation) else { return (options.conversation, nil) }
         if let run { return (try options.keepsRunFormat ? RecordedAsking(of: run.manifest).format : options.conversation, nil) }
         guard let card = try card(under: options), let format = card.conversation else { return (options.conversation, nil) }
         return (format, card.instruction)
@@ -108,13 +108,11 @@ package struct ResolvedModel: Sendable {
         }
         let precision = try options.precision ?? (options.weights == .changing ? .exact : Precision(testedWithAdapter: options.adapter))
         let opened = try OpenedModel(place, weights: options.weights, precision: precision)
-        let policy = try opened.policy(environment.cores, conversation: format, adapterFolder: options.adapter)
+        let name = ConversationFormat.name(format, endsLines: options.jobInstruction != nil)
+        let policy = try opened.policy(environment.cores, conversation: name, adapterFolder: options.adapter)
         guard let instruction = asked.instruction ?? options.jobInstruction else { return policy }
-        // As in `improve`: without a line break a question would run into its answer.
-        let endsLines = asked.instruction == nil && format == ConversationFormat.automatic && policy.conversation.format == .plain
-        let encoder = endsLines ? try opened.conversation(ConversationFormat.lines.name) : policy.conversation
-        return EmbeddedPolicy(
-            policy.model, name: policy.name, conversation: encoder.instructed(instruction), adapter: policy.adapter, cores: policy.cores)
+        let encoder = policy.conversation.instructed(instruction)
+        return EmbeddedPolicy(policy.model, name: policy.name, conversation: encoder, adapter: policy.adapter, cores: policy.cores)
     }
 }
 

@@ -5,6 +5,9 @@ import Systems
 
 /// The model that teaches in a run: local, at a training service, or behind an API.
 package struct RunTeacher: Sendable {
+    /// The key among a manifest's versions whose presence says that a teacher without a chat template has the format `lines`.
+    static let linesKey = "teacher without a template"
+
     let resolved: ResolvedModel
     package var model: ModelName { resolved.base }
     /// A name that keeps its meaning, which `last` does not.
@@ -23,17 +26,20 @@ package struct RunTeacher: Sendable {
     }
 
     /// Reads the model or connects to it, under the host's budget.
-    package func policy(settings: BackendSettings, host: ProgramHost) async throws -> any Policy {
-        host.budgeted(try await MeasuredPolicy(resolved, as: .teacher, settings: settings, host: host).policy, of: model)
+    package func policy(settings: BackendSettings, endsLines: Bool, host: ProgramHost) async throws -> any Policy {
+        let options = ResolvedModel.Options(conversation: ConversationFormat.name(ConversationFormat.automatic, endsLines: endsLines))
+        return host.budgeted(try await MeasuredPolicy(resolved, options, as: .teacher, settings: settings, host: host).policy, of: model)
     }
 
     /// The same, and refuses prompts of the task that it has no room for.
     ///
-    /// - Parameter instruction: The system message of questions that have none of their own; empty for none.
+    /// - Parameters:
+    ///   - instruction: The system message of questions that have none of their own; empty for none.
+    ///   - endsLines: Whether a teacher without a chat template has the format `lines`.
     package func policy(
-        for task: OpenedTask, levels: [Int], instruction: String, settings: BackendSettings, host: ProgramHost
+        for task: OpenedTask, levels: [Int], instruction: String, endsLines: Bool, settings: BackendSettings, host: ProgramHost
     ) async throws -> any Policy {
-        let paid = try await policy(settings: settings, host: host)
+        let paid = try await policy(settings: settings, endsLines: endsLines, host: host)
         // A run is prompted with its own instruction.
         let instructed = instruction.isEmpty || resolved.run != nil ? paid : InstructedPolicy(wrapped: paid, instruction: instruction)
         try task.checkPrompts(for: instructed, levels: levels)
@@ -41,9 +47,10 @@ package struct RunTeacher: Sendable {
     }
 
     /// The same with the task and the settings of a run.
-    func policy(for run: ComposedRun, host: ProgramHost) async throws -> any Policy {
+    func policy(for run: ComposedRun, endsLines: Bool, host: ProgramHost) async throws -> any Policy {
         try await policy(
-            for: run.task, levels: run.settings.levels, instruction: run.settings.instruction, settings: run.backend, host: host)
+            for: run.task, levels: run.settings.levels, instruction: run.settings.instruction, endsLines: endsLines,
+            settings: run.backend, host: host)
     }
 }
 

@@ -25,19 +25,23 @@ package struct TrainedPolicy: Sendable {
 
     /// Opens the model of that name, after downloading it if it is a model of the hub; several runs can train it one after another.
     ///
-    /// - Parameter check: Can refuse the model before it is read or connected to.
+    /// - Parameters:
+    ///   - endsLines: Whether `auto` gives a model without a chat template the format `lines`.
+    ///   - check: Can refuse the model before it is read or connected to.
     /// - Throws: Also `BadInput` for a model at an endpoint, which does not learn.
     package init(
-        _ name: String, settings: RunSettings, backend: BackendSettings, environment: RunEnvironment, host: ProgramHost,
-        check: (ModelName) throws -> Void = { _ in }
+        _ name: String, settings: RunSettings, endsLines: Bool = false, backend: BackendSettings, environment: RunEnvironment,
+        host: ProgramHost, check: (ModelName) throws -> Void = { _ in }
     ) async throws {
-        try await self.init(name, settings: settings, backend: backend, mixing: nil, environment: environment, host: host, check: check)
+        try await self.init(
+            name, settings: settings, endsLines: endsLines, backend: backend, mixing: nil, environment: environment, host: host,
+            check: check)
     }
 
     /// The same; with adapters, the policy learns their weights.
     private init(
-        _ name: String, settings: RunSettings, backend: BackendSettings, mixing mixed: MixedAdapters?, environment: RunEnvironment,
-        host: ProgramHost, check: (ModelName) throws -> Void
+        _ name: String, settings stated: RunSettings, endsLines: Bool, backend: BackendSettings, mixing mixed: MixedAdapters?,
+        environment: RunEnvironment, host: ProgramHost, check: (ModelName) throws -> Void
     ) async throws {
         let shelf = try environment.shelf()
         try await shelf.fetch([name], environment: environment)
@@ -45,7 +49,9 @@ package struct TrainedPolicy: Sendable {
         try mixed?.check(model)
         let key = try environment.key(for: [model])
         try check(model)
-        (self.model, self.settings) = (model, settings)
+        self.model = model
+        self.settings = stated
+        let settings = stated.opening(endsLines: endsLines)
         if let own = host.pluginModel {
             if settings.adapter.isUsed || settings.precision != .exact || !settings.instruction.isEmpty {
                 throw BadInput("a \(own.kind) has no adapter, precision or instruction; leave those settings out")
@@ -86,14 +92,16 @@ package struct TrainedPolicy: Sendable {
 
     /// Opens any model, frozen, with a notebook that holds the settings' instruction unless it has a system message of its own.
     package init(
-        noting name: String, notebook: Notebook = Notebook(), settings: RunSettings, backend: BackendSettings, host: ProgramHost,
-        check: (ModelName) throws -> Void = { _ in }
+        noting name: String, notebook: Notebook = Notebook(), settings: RunSettings, endsLines: Bool, backend: BackendSettings,
+        host: ProgramHost, check: (ModelName) throws -> Void = { _ in }
     ) async throws {
         let model = try await host.environment.model(named: name)
         try host.environment.checkKeys(for: [model])
         try check(model)
+        // A run of notes records the format of a local model only, so it could not resume a remote one with line breaks.
+        let opening = ConversationFormat.name(settings.conversation, endsLines: endsLines && model.place == .here)
         let frozen = try await MeasuredPolicy(
-            ResolvedModel(base: model, result: nil), .init(conversation: settings.conversation), settings: backend, host: host
+            ResolvedModel(base: model, result: nil), .init(conversation: opening), settings: backend, host: host
         ).policy
         var notebook = notebook
         if notebook.notes(of: .system).isEmpty { notebook.keep(Note(.system, settings.instruction)) }
@@ -119,12 +127,14 @@ package struct TrainedPolicy: Sendable {
             }
             host.keepPaidAnswers()
             return try await TrainedPolicy(
-                noting: name, notebook: notebook ?? Notebook(), settings: run.settings, backend: run.backend, host: host, check: run.check)
+                noting: name, notebook: notebook ?? Notebook(), settings: run.settings, endsLines: run.endsLines, backend: run.backend,
+                host: host, check: run.check)
         }
         let mixed = try MixedAdapters(of: run)
         guard let opened else {
             return try await TrainedPolicy(
-                name, settings: run.settings, backend: run.backend, mixing: mixed, environment: environment, host: host, check: run.check)
+                name, settings: run.settings, endsLines: run.endsLines, backend: run.backend, mixing: mixed, environment: environment,
+                host: host, check: run.check)
         }
         if mixed != nil { throw BadInput("recipe.adapters needs a run of its own: model '\(opened.model.name)' is open without them") }
         try run.check(opened.model)
@@ -137,6 +147,15 @@ package struct TrainedPolicy: Sendable {
                     + "open it with the run's settings")
         }
         return opened
+    }
+}
+
+extension RunSettings {
+    /// The settings with which a model is opened; if `endsLines`, `auto` gives one without a chat template the format `lines`.
+    func opening(endsLines: Bool) -> RunSettings {
+        var settings = self
+        settings.conversation = ConversationFormat.name(conversation, endsLines: endsLines)
+        return settings
     }
 }
 

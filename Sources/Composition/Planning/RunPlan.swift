@@ -172,9 +172,7 @@ extension RunRequest {
                 return try RunPlan(asked, trainedAt: name, vote: vote, tell: notify).naming(peers)
             }
             let model = try OpenedModel(toTry: place, for: asked.settings)
-            let usual = try model.policy(cores, of: asked.settings)
-            let withLines = try asked.endingLines(inPlaceOf: usual.conversation.format.name)
-            let policy = try withLines.map { try model.policy(cores, of: $0.settings) } ?? usual
+            let policy = try model.policy(cores, of: asked.settings.opening(endsLines: asked.endsLines))
             asked = try fitting(asked, to: policy, programs: programs)
             if asked.task.judgePlace == .endpoint {
                 _ = try await peers.costs(in: asked, isProbed: false, environment: environment)

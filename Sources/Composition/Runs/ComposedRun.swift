@@ -172,13 +172,8 @@ package struct ComposedRun: Sendable {
         return Dictionary(given.map { ($0.key, $0.value) }) { $1 }
     }
 
-    /// The run with the format `lines`, if its task is a recognised job and `auto` has resolved to `plain`; otherwise nil.
-    ///
-    /// A job's prompts are trimmed, so without a chat template a question would run into its answer.
-    func endingLines(inPlaceOf usual: String) throws -> ComposedRun? {
-        let isPlain = settings.conversation == ConversationFormat.automatic && usual == ConversationFormat.plain.name
-        return isPlain && namedTask.prepared != nil ? try resolved(conversation: ConversationFormat.lines.name) : nil
-    }
+    /// Whether a model without a chat template needs a line break after each prompt, since those of a recognised job are trimmed.
+    var endsLines: Bool { namedTask.prepared != nil }
 
     /// The same run with the conversation format that `auto` resolves to; the user did not choose it, so it still counts as the default.
     package func resolved(conversation: String) throws -> ComposedRun {

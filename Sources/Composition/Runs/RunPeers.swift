@@ -97,11 +97,16 @@ struct RunPeers: Sendable {
             settings.conversation = try RecordedAsking(of: origin).format
             settings.instruction = try origin.recordedInstruction
         } else if let earlier, earlier.peers?.dropFirst(index).first == models[index].exactName {
-            guard let instruction = earlier.versions[PeerVersion.instruction.key(index)] else { return (settings, false) }
-            settings.conversation = earlier.versions[PeerVersion.conversation.key(index)] ?? settings.conversation
+            let format = earlier.versions[PeerVersion.conversation.key(index)]
+            guard let instruction = earlier.versions[PeerVersion.instruction.key(index)] else {
+                return (settings.opening(endsLines: format == ConversationFormat.lines.name), false)
+            }
+            settings.conversation = format ?? settings.conversation
             settings.instruction = instruction
         } else {
-            guard let card = try resolved[index].result?.card(), let format = card.conversation else { return (settings, false) }
+            guard let card = try resolved[index].result?.card(), let format = card.conversation else {
+                return (settings.opening(endsLines: run.endsLines), false)
+            }
             settings.conversation = format
             if !card.instruction.isEmpty { settings.instruction = card.instruction }
         }

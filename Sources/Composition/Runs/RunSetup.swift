@@ -67,14 +67,9 @@ package struct RunSetup: Sendable {
         (asked.teacherPlace, asked.peerPlaces) = (named?.model.place, peers.places)
         let fitter = try await RunFitter(request, as: asked, model: model, programs: programs)
         asked = try request.adopting(try fitter?.modelSettings(for: asked), in: asked, programs: programs)
-        let notebook = try request.notes.map(Notebook.init(file:))
-        let modelEnvironment = peers.environment(for: model, in: environment)
-        func open(_ run: ComposedRun) async throws -> TrainedPolicy {
-            try await TrainedPolicy.of(run, opened: opened, named: model, notebook: notebook, environment: modelEnvironment, host: programs)
-        }
-        var asOpened = try await open(asked)
-        if opened == nil, let withLines = try asked.endingLines(inPlaceOf: asOpened.conversation) { asOpened = try await open(withLines) }
-        trained = asOpened
+        trained = try await TrainedPolicy.of(
+            asked, opened: opened, named: model, notebook: try request.notes.map(Notebook.init(file:)),
+            environment: peers.environment(for: model, in: environment), host: programs)
         try await trained.decode(as: asked.settings.evaluation)
         asked = try request.adopting(try fitter?.tokenLimit(for: asked, on: trained.policy), in: asked, programs: programs)
         asked = try request.fitting(asked, to: trained.policy, programs: programs)
@@ -82,7 +77,8 @@ package struct RunSetup: Sendable {
         if let path = request.notes, let noted = trained.policy as? NotedPolicy {
             try noted.notebook.checkIsFree(ofEvaluationsOf: asked.family, settings: asked.settings, file: path)
         }
-        teacher = if let openedTeacher { openedTeacher } else { try await named?.policy(for: asked, host: programs) }
+        teacher =
+            if let openedTeacher { openedTeacher } else { try await named?.policy(for: asked, endsLines: asked.endsLines, host: programs) }
         try peers.check(beside: trained.model, in: asked, environment: environment)
         try await peers.open(for: asked, after: parent?.manifest, host: programs)
         if let parent { try await peers.inherit(from: parent, environment: environment) }
@@ -149,6 +145,7 @@ package struct RunSetup: Sendable {
         var inheritsMarks = parent?.manifest.retracts(isBase: false) ?? false
         if case .here(let place) = trained.model, try ModelCardFile.statesRetraction(in: place.folder) { inheritsMarks = true }
         if inheritsMarks { versions[RunManifest.retractionKey] = "inherited" }
+        if named != nil && asked.endsLines { versions[RunTeacher.linesKey] = ConversationFormat.lines.name }
         let examples = (trained.policy as? NotedPolicy)?.notebook.knownRows ?? KnownRows()
         let taskFile = try store.keepRows(of: composed, after: reading.known.merging(examples), as: ledger.runID)
         if let sourceDigest { try SourceDigest(of: ledger.runID, in: store).save(sourceDigest) }
@@ -215,7 +212,7 @@ package struct RunSetup: Sendable {
         }
         try await trained.decode(as: composed.settings.evaluation)
         asking = try await RunAsking(for: resumed.recipe, environment: environment)
-        teacher = try await named?.policy(for: resumed, host: programs)
+        teacher = try await named?.policy(for: resumed, endsLines: manifest.versions[RunTeacher.linesKey] != nil, host: programs)
         try peers.check(beside: trained.model, in: resumed, environment: environment)
         try await peers.open(for: resumed, after: manifest, host: programs)
         try await peers.resume(manifest, in: store)
@@ -260,8 +257,8 @@ package struct RunSetup: Sendable {
     package var versionsNote: String? {
         let now = trained.versions(for: composed.family, responses: manifest.versions[ComposedRun.responsesKey])
             .merging(peers.versions) { $1 }
-        let changed = manifest.versions.filter { !["verifier", RunManifest.retractionKey].contains($0.key) && $0.value != now[$0.key] }.map
-        {
+        let uncompared = ["verifier", RunManifest.retractionKey, RunTeacher.linesKey]
+        let changed = manifest.versions.filter { !uncompared.contains($0.key) && $0.value != now[$0.key] }.map {
             "\($0.key) \($0.value) (now \(now[$0.key] ?? "none"))"
         }.sorted()
         return changed.isEmpty ? nil : "note: begun with \(changed.joined(separator: ", ")); the result may differ in the last bits"

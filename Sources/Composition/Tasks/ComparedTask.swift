@@ -24,8 +24,7 @@ extension OpenedTask {
         guard let read = prepared else { return try with(maximumTokens: maximumTokens ?? 0) }
         var changed = read
         if isAtEndpoint { changed.prepareForEndpoint() }
-        // A bare result does not show the length of the steps that lead to it.
-        let needsRoom = maximumTokens == nil && [.numbers, .math, .choices].contains(read.job.header.kind)
+        let needsRoom = maximumTokens == nil && read.hasBareResults
         let wanted = needsRoom ? try changed.practiceLimit(for: policy) : maximumTokens
         let limit = try changed.fit(to: policy, maximumTokens: wanted)
         for note in changed.notes.dropFirst(read.notes.count) { notify("note: " + note) }

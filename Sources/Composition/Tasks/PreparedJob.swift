@@ -201,8 +201,8 @@ package struct PreparedJob: Sendable {
 
     /// The token limit of a model that answers in its own words: at most the default, unless the given answers need more.
     func practiceLimit(for policy: any Policy) throws -> Int {
-        let most = max(JSONLTask.defaultMaximumTokens, try tokenLimit(for: policy, leavesRoom: false))
-        return min(most, try tokenLimit(for: policy, leavesRoom: true))
+        let given = try tokenLimit(for: policy)
+        return min(max(JSONLTask.defaultMaximumTokens, given), max(given, room(for: policy)))
     }
 
     /// Checks that the model gets the conversations whole, chooses the token limit, and leaves out rows that exceed its context.
@@ -219,7 +219,7 @@ package struct PreparedJob: Sendable {
             throw BadInput("\(files.place(of: row)): " + fault.replacing("--conversation,", with: "--set conversation=NAME,"))
         }
         let header = job.header
-        let limit = try maximumTokens ?? tokenLimit(for: policy, leavesRoom: leavesRoom)
+        let limit = try maximumTokens ?? max(tokenLimit(for: policy), leavesRoom ? room(for: policy) : 1)
         if let reason = OpenedTask.tooLong(limit, contextLength: policy.contextLength) { throw BadInput(reason) }
         let frame = try policy.prompt(for: "").count
         let tooLong = try shown.filter { row in
@@ -248,7 +248,7 @@ package struct PreparedJob: Sendable {
     }
 
     /// The most tokens of a response, by the lengths of the given answers.
-    private func tokenLimit(for policy: any Policy, leavesRoom: Bool) throws -> Int {
+    package func tokenLimit(for policy: any Policy) throws -> Int {
         let header = job.header
         let responses =
             header.labels.isEmpty ? job.answered(.train).flatMap { $0.goal?.episode ?? $0.responses } : header.labels
@@ -261,8 +261,16 @@ package struct PreparedJob: Sendable {
         }
         // A few recorded episodes do not show the longest turn that a goal needs.
         if header.harness != nil, let longest = lengths.last { limit = max(limit, 3 * longest / 2, 64) }
-        if leavesRoom { limit = max(limit, [.numbers, .math, .choices, .programs, .calculations].contains(header.kind) ? 512 : 64) }
         return max(1, min(limit, policy.contextLength / 2, CountLimits.repetitions))
+    }
+
+    /// Whether the answers are results that do not show the length of the steps that lead to them.
+    var hasBareResults: Bool { [.numbers, .math, .choices].contains(job.header.kind) }
+
+    /// The tokens that a model may need to answer in its own words.
+    private func room(for policy: any Policy) -> Int {
+        let isReasoned = hasBareResults || [.programs, .calculations].contains(job.header.kind)
+        return min(isReasoned ? 512 : 64, policy.contextLength / 2)
     }
 }
 

@@ -123,7 +123,8 @@ struct Arena {
         }
         try task.checkPrompts(for: policy, levels: request.levels)
         preferences = try Self.preferences(of: request, for: lineUp, job: task.prepared?.preferences)
-        teacher = try await taught?.policy(for: task, levels: request.levels, instruction: instruction, settings: backend, host: host)
+        teacher = try await taught?.policy(
+            for: task, levels: request.levels, instruction: instruction, endsLines: read.prepared != nil, settings: backend, host: host)
         testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock)
         sharedPrefix = try await Self.sharedPrefix(of: Array(testRows.prefix(ComparisonBudget.fewestRows)), in: task.family, for: policy)
     }
@@ -175,8 +176,8 @@ struct Arena {
 
     /// Limits the responses of a job to the length of its given answers, unless the user has stated a limit.
     mutating func limitToGivenAnswers() throws {
-        guard var job = task.prepared else { return }
-        task = try task.with(maximumTokens: try job.fit(to: policy, maximumTokens: request.task.maximumTokens))
+        guard let job = task.prepared else { return }
+        task = try task.with(maximumTokens: try request.task.maximumTokens ?? job.tokenLimit(for: policy))
     }
 
     /// The task as other commands name it.

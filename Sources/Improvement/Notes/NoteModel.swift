@@ -29,25 +29,20 @@ struct NoteModel {
         }
         let named = try await RunTeacher(request.teacher, environment: host.environment)
         host.keepPaidAnswers()
-        func opened() async throws -> (policy: TrainedPolicy, backend: BackendSettings) {
-            let assignments = overrides.merging(["instruction": instruction]) { $1 }.map { "\($0)=\($1)" }.sorted()
-            let settings = try ResolvedSettings(of: PromptNotes.self, changes: SettingsChanges(assignments: assignments))
-            if settings.run.adapter.isUsed { throw BadInput("--set adapter.rank would have no effect: notes train no weights") }
-            let policy = try await TrainedPolicy(
-                noting: name, notebook: notebook, settings: settings.run, backend: settings.backend, host: host
-            ) {
-                try settings.backend.validate(for: Set([$0.place, named?.model.place].compactMap(\.self)))
-            }
-            return (policy, settings.backend)
+        let assignments = overrides.merging(["instruction": instruction]) { $1 }.map { "\($0)=\($1)" }.sorted()
+        let resolved = try ResolvedSettings(of: PromptNotes.self, changes: SettingsChanges(assignments: assignments))
+        if resolved.run.adapter.isUsed { throw BadInput("--set adapter.rank would have no effect: notes train no weights") }
+        trained = try await TrainedPolicy(
+            noting: name, notebook: notebook, settings: resolved.run, endsLines: overrides["conversation"] == nil,
+            backend: resolved.backend, host: host
+        ) {
+            try resolved.backend.validate(for: Set([$0.place, named?.model.place].compactMap(\.self)))
         }
-        var model = try await opened()
-        // As in `StageModel`: without a line break a question would run into its answer.
-        if overrides["conversation"] == nil, model.policy.conversation == ConversationFormat.plain.name {
-            overrides["conversation"] = ConversationFormat.lines.name
-            model = try await opened()
-        }
-        guard let policy = model.policy.policy as? NotedPolicy else { preconditionFailure("the model was opened with a notebook") }
-        (trained, backend, self.policy, base) = (model.policy, model.backend, policy, policy.snapshot())
+        if trained.conversation == ConversationFormat.lines.name { overrides["conversation"] = trained.conversation }
+        guard let policy = trained.policy as? NotedPolicy else { preconditionFailure("the model was opened with a notebook") }
+        backend = resolved.backend
+        self.policy = policy
+        base = policy.snapshot()
         (self.instruction, self.overrides, self.named) = (instruction, overrides, named)
         let changes = overrides.filter { own.contains($0.key) }.map { "\($0.dropFirst("recipe.".count))=\($1)" }
         settings = try SettingsChanges(assignments: changes).applied(to: SettingsTree(defaults: PromptNotes.Settings())).resolved()
@@ -55,7 +50,7 @@ struct NoteModel {
 
     /// Opens the teacher, if there is one.
     mutating func openTeacher(for task: OpenedTask, host: ProgramHost) async throws {
-        teacher = try await named?.policy(for: task, levels: [], instruction: instruction, settings: backend, host: host)
+        teacher = try await named?.policy(for: task, levels: [], instruction: instruction, endsLines: true, settings: backend, host: host)
     }
 
     /// The mean cost of answering some training rows, and the share of their responses that the token limit left without an answer.

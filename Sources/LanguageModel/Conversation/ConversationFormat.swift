@@ -60,6 +60,18 @@ public struct ConversationFormat: Hashable, Sendable {
     /// A run records the format that it stands for, and the digest of a template; it cannot be resumed under another.
     public static let automatic = "auto"
 
+    /// As `automatic`, but `lines` for a model without a chat template.
+    private static let automaticWithLines = "auto-lines"
+
+    /// The name with which a model is opened for prompts that may be trimmed, as those of a recognised job are.
+    ///
+    /// - Parameter endsLines: Whether `auto` gives `lines` in place of `plain`. Without a line break, the prompt `15+2` with its answer
+    ///   `17` would begin like the prompt `15+21`.
+    package static func name(_ stated: String, endsLines: Bool) -> String { endsLines && stated == automatic ? automaticWithLines : stated }
+
+    /// Whether a name leaves the format to the model's own files.
+    package static func isAutomatic(_ name: String) -> Bool { name == automatic || name == automaticWithLines }
+
     /// The name of the model's own chat template.
     public static let ownTemplate = "template"
 
@@ -208,16 +220,16 @@ extension ConversationFormat {
     /// - Throws: `ConversationError.unknownFormat`, `.noTemplate`; if the template is to be run also as `init(running:thinking:)`.
     public init(named name: String, template: ChatTemplate?) throws(ConversationError) {
         let thinking = [true, false].first { Self.name(thinking: $0) == name }
-        if thinking != nil || [Self.automatic, Self.ownTemplate].contains(name) {
+        if thinking != nil || name == Self.ownTemplate || Self.isAutomatic(name) {
             if let template {
                 let asked = try ConversationFormat(running: template, thinking: thinking)
-                if name == Self.automatic, case .template(let own) = asked.layout, try own.opensOptionalThoughts() {
+                if Self.isAutomatic(name), case .template(let own) = asked.layout, try own.opensOptionalThoughts() {
                     try self.init(running: template, thinking: false)
                 } else {
                     self = asked
                 }
-            } else if name == Self.automatic {
-                self = .plain
+            } else if Self.isAutomatic(name) {
+                self = name == Self.automatic ? .plain : .lines
             } else {
                 throw .noTemplate(format: name)
             }

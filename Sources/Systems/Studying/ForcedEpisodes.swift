@@ -91,7 +91,7 @@ extension String {
 /// How episodes in an environment went.
 struct InteractionFigures {
     /// The share that ended right.
-    let success: Double
+    var success: Double { successes.reduce(0) { $0 + $1.score } / Double(max(1, successes.count)) }
     /// 1 for each episode that ended right, and 0 for the others.
     let successes: [(problem: String, score: Double)]
     /// The mean score.
@@ -105,7 +105,6 @@ struct InteractionFigures {
     init(_ states: [InteractionState], forced: Int = 0) {
         let count = Double(max(1, states.count))
         successes = states.map { ($0.problem.id, $0.outcome?.isCorrect == true ? 1 : 0) }
-        success = successes.reduce(0) { $0 + $1.score } / count
         score = states.reduce(0) { $0 + ($1.outcome?.reward ?? 0) } / count
         var (steps, repeated) = (0, 0)
         for state in states {
