@@ -133,7 +133,9 @@ PARTS = {
     "score": Part("attempts/edit_distance", SECOND_ATTEMPTS),
     "sec": Part("curriculum/gain", "The four services stood for levels, and the mean level that it chose was {curriculum/level:.1f}."),
     "self": Part(
-        "selection/kept", "Its critiques accepted {evolution/accepted:.0%} of its final answers, although {reward:.0%} were right."
+        "selection/kept",
+        "Its critiques accepted {evolution/accepted:.0%} of its final answers. Of those {exploitation/precision:.0%} were right, "
+        "and of all {reward:.0%}.",
     ),
     "self-code-align": Part(
         "written/kept", "Of the {written/drafts:.0f} tasks that a generation wrote, {written/invalid:.0f} were invalid, and none was kept."
@@ -202,7 +204,7 @@ NO_ANSWERS = "It reads no answers, whereas the plain methods learn from the veri
 CAUSES = {
     "agent0": NO_ANSWERS,
     "agent0-vl": "The model cannot verify its steps: it rejects one in every episode, and seldom calls the tool to check.",
-    "agentevolver": "A judge that rejects every step gives no credit to single steps. The candidate's fall is only four of 34 rows.",
+    "agentevolver": "A judge that rejects every step gives no credit to single steps.",
     "alignprop": "The score is the estimate of a fitted network, whose own error the interval leaves out.",
     "anyprefer": "This model was not taught to call tools, and as a judge it never got a result from one.",
     "aspl": "It reads few of the answers, whereas `sft` may read all. The run overran its limit.",
@@ -246,13 +248,13 @@ CAUSES = {
     "s3c-math": CANNOT_CALCULATE,
     "sail": "Its samples hardly differ: all of a goal's together solved only 1 point more than one. So it imitates what it already does.",
     "se-agent": CANNOT_REVISE,
-    "self": "The model cannot criticise its answers, so the card's first command, which teaches that and was left out here, is needed.",
+    "self": "These figures are of the last command. Five minutes of `teach` gave a weak critic, so it also learned many wrong answers.",
     "self-code-align": "The model cannot write a task with tests, so there was nothing to learn.",
     "self-rationalization": JUDGES_AT_CHANCE,
     "self-redteam": "The model cannot rewrite a request. A program stood for the judge: it asks for the label of the most similar row.",
     "self-sampled-solutions": CANNOT_CALCULATE,
     "sharpening": NO_ANSWERS,
-    "smart": "An episode with a tool takes about a second here, and the candidate's fall is only two of 21 rows.",
+    "smart": "An episode with a tool takes about a second here, so the time allowed only two optimiser steps.",
     "spct": JUDGES_AT_CHANCE,
     "spoc": "Give it more time: on a similar job it looped after 11 steps, and gained 18 points [8, 28] after 67 (85 held-out rows).",
     "srpo": "The run overran its limit: the final test, which was fixed at 250 problems, took six minutes.",

@@ -24,22 +24,31 @@ TRIALS = [
 ]
 
 
-def result(runner: CardRunner, job: CardJob, recipe: str, settings: str) -> Row:
-    """The recorded result of a run, which is made first if it is missing."""
+def ungated_generation(job: CardJob, recipe: str, settings: str) -> str:
     stage = " ".join(setting for setting in STAGE if not setting.startswith("evaluation.problems="))
     evaluation = "evaluation.problems=250 evaluation.temperature=0"
     rows = job.replacements[CARD_ROWS[0]]
-    commands = (f"run {recipe} {rows} --model DIR --set {stage} {evaluation} recipe.sequencesPerStep=8 {settings}",)
+    return f"run {recipe} {rows} --model DIR --set {stage} {evaluation} recipe.sequencesPerStep=8 {settings}"
+
+
+def result(runner: CardRunner, job: CardJob, recipe: str, settings: str) -> Row:
+    """The recorded result of a run, which is made first if it is missing."""
+    commands = (ungated_generation(job, recipe, settings),)
     return (runner.recorded(job, commands) or runner.measure(job, commands)).result
 
 
-def main() -> None:
-    parser = argparse.ArgumentParser(description=__doc__)
+def parsed_runner(description: str, record: Path) -> CardRunner:
+    """The runner that the command line asks for."""
+    parser = argparse.ArgumentParser(description=description)
     parser.add_argument("tasks", type=Path, help="the folder of the tasks")
     parser.add_argument("--work", type=Path, default=BUILD / "bench-cards", help="the folder for rows and runs")
     parser.add_argument("--program", type=Path, default=BUILD / "release/autodidact")
     options = parser.parse_args()
-    runner = CardRunner(str(options.program.resolve()), options.tasks.resolve(), options.work.resolve(), HERE / "rates.json")
+    return CardRunner(str(options.program.resolve()), options.tasks.resolve(), options.work.resolve(), record)
+
+
+def main() -> None:
+    runner = parsed_runner(__doc__, HERE / "rates.json")
     print(f"| job | recipe | n | gain at {HIGH_RATE} | lead of {LOW_RATE} |\n|---|---|--:|---|---|")
     for job, recipe, size in TRIALS:
         high = result(runner, job, recipe, f"{size} recipe.learningRate={HIGH_RATE}")

@@ -87,11 +87,7 @@ class CardRunner:
 
     def measure(self, job: CardJob, commands: Commands) -> Outcome:
         """Runs the commands, and records their outcome; the folder with their log is kept."""
-        files = self.prepared(job)
-        folder = emptied(self.work / f"{job.name}-{digest(commands)}")
-        for file in files.iterdir():
-            if not file.name.startswith("."):
-                (folder / file.name).symlink_to(file)
+        folder = self.new_folder(job, commands)
         began = time.monotonic()
         *earlier, result = [self.output(command, folder) for command in commands]
         seconds = round(time.monotonic() - began)
@@ -103,6 +99,15 @@ class CardRunner:
             outcomes = {(each.job, *each.commands, each.processor): each for each in [*self.outcomes(), outcome]}
             write_entries(self.record, [asdict(outcomes[key]) for key in sorted(outcomes)])
         return outcome
+
+    def new_folder(self, job: CardJob, commands: Commands) -> Path:
+        """A folder for these commands, with links to the files of their job."""
+        files = self.prepared(job)
+        folder = emptied(self.work / f"{job.name}-{digest(commands)}")
+        for file in files.iterdir():
+            if not file.name.startswith("."):
+                (folder / file.name).symlink_to(file)
+        return folder
 
     def prepared(self, job: CardJob) -> Path:
         """The folder with the files and models of a job."""

@@ -110,7 +110,7 @@ TRIALS = [
     CardTrial("isc", card_agents.STEPS, reads_answers=True),
     CardTrial("sec", card_agents.STEPS, replacements=(("my.jsonl", "levels.jsonl"),), has_test_file=False),
     CardTrial("spc", card_sums.WORKED, (0, 1), analysed_rows=50),
-    CardTrial("self", LABELLING, (1,), tested_rows=50, has_single_rival=True),
+    CardTrial("self", LABELLING, (0, 1), tested_rows=50, has_single_rival=True, replacements=(("run self", "run self --from last"),)),
     CardTrial("editscore", LABELLING, replacements=(("my.jsonl", "given.jsonl --rubric rubric.txt"),)),
     CardTrial("feedback-markov", LABELLING),
     *each(card_sums.WORKED, "s3c-math self-sampled-solutions supercorrect", reads_answers=True),
