@@ -64,7 +64,8 @@ struct FittedRunTests {
 
     @Test("gives a teacher without a chat template that line break, unless its run has recorded none")
     func teacherConversation() async throws {
-        var request = try request("sft", "generations=1", "recipe.steps=1")
+        var request = try request("teach", "generations=1", "recipe.problems=8")
+        request.seconds = nil
         request.teacher = "sapling"
         let manifest = try await request.run(in: try scratch.store(), environment: environment()).manifest
         #expect(manifest.versions[RunTeacher.linesKey] == "lines")

@@ -83,8 +83,9 @@ package struct MeasuredPolicy: Sendable {
             }
         case .service(let address):
             let instruction = try snapshot == nil ? options.jobInstruction : model.run?.manifest.recordedInstruction
+            let format = ConversationFormat.name(conversation, endsLines: snapshot == nil && options.jobInstruction != nil)
             opened = try await host.service(
-                address, key: key, conversation: conversation, instruction: instruction ?? "", settings: settings, seed: SeedTree(root: 0)
+                address, key: key, conversation: format, instruction: instruction ?? "", settings: settings, seed: SeedTree(root: 0)
             ).policy
         case .endpoint(let address):
             let endpoint = try await host.endpoint(address, key: key, from: role, conversation: conversation, settings: settings)

@@ -6,7 +6,7 @@ import Systems
 /// The model that teaches in a run: local, at a training service, or behind an API.
 package struct RunTeacher: Sendable {
     /// The key among a manifest's versions whose presence says that a teacher without a chat template has the format `lines`.
-    static let linesKey = "teacher without a template"
+    static let linesKey = "teacher's fallback format"
 
     let resolved: ResolvedModel
     package var model: ModelName { resolved.base }

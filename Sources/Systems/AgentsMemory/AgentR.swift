@@ -268,9 +268,7 @@ extension AgentR: Studied {
                 notes: [
                     "Keydoor, levels 1 and 2; three generations of search. Transcripts are joined as in the paper, without a replay.",
                     "With replays, which must fit into 14 turns, timeliness is hardly tested: revisions come after 3.7 steps at "
-                        + "the end and after 1.9 in time. In that design, the fourth draw, Agent-R recovers 6.6 points [1.2, 12.0] worse "
-                        + "than good only.",
-                    "Draws 1 and 2 (levels 2 and 3, with replays, 6 seeds) gave 'not reproduced', with revisions after 2.9 and 1.8 steps.",
+                        + "the end and after 1.9 in time. Earlier draws had replays, and Agent-R did not recover better there either.",
                     "A joined transcript jumps back to where the two episodes parted, so the first action after a revision may be wrong "
                         + "where the agent stands, the more often the later it revises. That is why `run` replays by default.",
                     "An agent is measured within 14 actions, so a revision at the end leaves it one. Revisions are not actions there, but "

@@ -66,7 +66,7 @@ enum RecordedLeads {
         "scl": RealModelLead(over: "online-rft", -19.6, (-25.2)...(-14.0), n: 250, seeds: 1),
         "score": RealModelLead(over: "online-rft", -17.2, (-22.8)...(-11.6), n: 250, seeds: 1),
         "sec": RealModelLead(over: "online-rft", -6.7, (-13.3)...(0.0), n: 150, seeds: 1),
-        "self": RealModelLead(over: "online-rft", -34.0, (-48.0)...(-22.0), n: 50, seeds: 1),
+        "self": RealModelLead(over: "online-rft", -26.0, (-40.0)...(-12.0), n: 50, seeds: 1),
         "self-code-align": RealModelLead(over: "online-rft", 5.0, (-12.5)...(22.5), n: 40, seeds: 1),
         "self-redteam": RealModelLead(over: "online-rft", -3.2, (-7.6)...(1.2), n: 250, seeds: 1),
         "self-reinforce": RealModelLead(over: "sft", -40.8, (-47.2)...(-34.4), n: 250, seeds: 1),

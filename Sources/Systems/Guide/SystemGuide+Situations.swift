@@ -69,7 +69,8 @@ extension SystemGuide {
                 recommended: ["ranked-drafts"]),
             Goal(
                 "labels", "to label only the rows that matter", page: "guides/improve", start: "improve rows.csv --ask 400 --time 20m",
-                recommended: ["aspl"], note: "With an encoder it beat random labels on BANKING77; with the model's own guesses it lost."),
+                recommended: ["aspl"],
+                note: "aspl won with an encoder, which --ask uses, and lost without one; give 'run' --set recipe.embeddings=ENCODER."),
             Goal(
                 "problems", "more problems, written by the model", page: "guides/improve",
                 recommended: ["self-instruct"], others: ["self-code-align", "agent0", "eva", "c2-evo"],
