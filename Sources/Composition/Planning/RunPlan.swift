@@ -113,7 +113,7 @@ extension RunPlan {
             text = try LocalText.read(for: address, conversation: run.settings.conversation, settings: run.backend)
                 .instructed(run.settings.instruction)
         } catch let error as BadInput {
-            tell("note: a run will be refused: \(error); until then each byte of a prompt is counted as a token")
+            tell("note: the plan counts each byte of a prompt as a token, and a run will be refused: \(error)")
             text = nil
         }
         let resolved = try text.map { try run.resolved(conversation: $0.conversationName) } ?? run
