@@ -1,4 +1,4 @@
-"""Sorts the errors on worked word problems, before and after one ungated generation of each step recipe. Run it as a module in Scripts.
+"""Sorts the errors on worked word problems, before and after one ungated generation of step recipes. Run it as a module in Scripts.
 
 The cards' gates have too few rows to show a small change, and do not tell its cause. Here each greedy response to the test rows is right,
 has an inexact calculation, has only exact calculations that lead to a wrong result, or states no result.
@@ -26,8 +26,6 @@ SIZES = {
     "s3c-math": "recipe.problems=40",
     "self-sampled-solutions": "recipe.problems=40",
     "supercorrect": "recipe.problems=60",
-    "math-critique": "recipe.problems=30 recipe.criticProblems=30",
-    "rise-errors": "recipe.problems=60",
 }
 OUTCOMES = ("right", "inexact calculation", "wrong calculations chosen", "no result")
 CALCULATION = re.compile(r"^([-+*/\d. ()]+)=\s*(-?[\d.]+)$", re.MULTILINE)

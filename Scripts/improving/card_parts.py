@@ -195,8 +195,8 @@ CANNOT_JUDGE = "The model cannot judge its own answers to these rows ([criticben
 CANNOT_REVISE = "The model does not improve its drafts of these rows by revising them ([realcritic](realcritic.md))."
 JUDGES_AT_CHANCE = "The gain over the start is only that of learning the form of a judgement: half of them are right by chance."
 CANNOT_CALCULATE = (
-    "The model calculates poorly: in 269 samples of the start on problems of one step, only 57 % of the first calculations were exact. "
-    "Plain practice by `online-rft` does not gain on these rows either."
+    "The model calculates poorly: 48 of the start's 67 wrong responses to the 100 test rows have an inexact calculation. "
+    "Four step recipes left 47 to 54 such responses after an ungated generation, and the accuracy within the noise."
 )
 NO_ANSWERS = "It reads no answers, whereas the plain methods learn from the verifier."
 
