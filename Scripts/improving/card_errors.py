@@ -4,7 +4,6 @@ The cards' gates have too few rows to show a small change, and do not tell its c
 has an inexact calculation, has only exact calculations that lead to a wrong result, or states no result.
 """
 
-import json
 import re
 import sys
 from pathlib import Path
@@ -15,7 +14,7 @@ from .card_rates import HERE, LOW_RATE, parsed_runner, ungated_generation
 from .card_runs import CardRunner, CommandError, processor
 from .card_sums import WORKED
 from .jobs import Row, read_rows
-from .record import write_entries
+from .record import read_entries, write_entries
 from .scoring import computed
 
 START = "start"
@@ -55,7 +54,7 @@ def measured(runner: CardRunner, name: str) -> Row:
 
 def main() -> None:
     runner = parsed_runner(__doc__, HERE / "errors.json")
-    entries: list[Row] = json.loads(runner.record.read_text(encoding="utf-8")) if runner.record.exists() else []
+    entries = read_entries(runner.record)
     for name in (START, *SIZES):
         if all(entry["model"] != name for entry in entries):
             entries.append(measured(runner, name))

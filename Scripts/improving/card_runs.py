@@ -19,7 +19,7 @@ from .card_jobs import CardJob
 from .card_trials import CardTrial, Commands
 from .jobs import Row, read_rows
 from .measurement import machine
-from .record import write_entries
+from .record import read_entries, write_entries
 from .rephrasing import scores_of_users
 from .serving import listening
 
@@ -68,7 +68,7 @@ class CardRunner:
     record: Path
 
     def outcomes(self) -> list[Outcome]:
-        return [Outcome(**entry) for entry in json.loads(self.record.read_text(encoding="utf-8"))] if self.record.exists() else []
+        return [Outcome(**entry) for entry in read_entries(self.record)]
 
     def recorded(self, job: CardJob, commands: Commands, on: str | None = None) -> Outcome | None:
         """The outcome of these commands on a processor, by default on any."""

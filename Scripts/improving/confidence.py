@@ -6,7 +6,6 @@ calibration error is the mean of |score - confidence| over ten bins of equal wid
 # mypy: disable-error-code="import-not-found"
 
 import argparse
-import json
 from dataclasses import replace
 from pathlib import Path
 from typing import Any
@@ -15,7 +14,7 @@ import numpy as np
 
 from .jobs import JOBS, Row, read_rows
 from .measurement import Measurement, machine
-from .record import OURS, write_entries
+from .record import OURS, read_entries, write_entries
 from .scoring import interval, statistics, value
 
 MINUTES = 5
@@ -72,7 +71,7 @@ def main() -> None:
     parser.add_argument("--program", default=str(build / "release/autodidact"))
     parser.add_argument("--record", type=Path, default=Path(__file__).with_suffix(".json"), help="results that are not repeated")
     options = parser.parse_args()
-    entries: list[Row] = json.loads(options.record.read_text(encoding="utf-8")) if options.record.exists() else []
+    entries = read_entries(options.record)
     for name, rows in TESTED_ROWS.items():
         if all(entry["job"] != name for entry in entries):
             entries.append(measured(OneCoreMeasurement(name, replace(JOBS[name], minutes=MINUTES, test_rows=rows), options)))

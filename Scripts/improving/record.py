@@ -42,7 +42,7 @@ class Record:
         self.path = path
 
     def entries(self) -> list[Entry]:
-        return [Entry(**entry) for entry in json.loads(self.path.read_text(encoding="utf-8"))] if self.path.exists() else []
+        return [Entry(**entry) for entry in read_entries(self.path)]
 
     def sides(self, job: str, wanted: str) -> dict[str, Entry]:
         return {entry.side: entry for entry in self.entries() if entry.job == job and entry.conditions == wanted}
@@ -50,6 +50,12 @@ class Record:
     def keep(self, new: Entry) -> None:
         entries = {(entry.job, entry.side): entry for entry in [*self.entries(), new]}
         write_entries(self.path, [asdict(entries[key]) for key in sorted(entries)])
+
+
+def read_entries(path: Path) -> list[Row]:
+    """The entries of a record; none if its file does not exist yet."""
+    entries: list[Row] = json.loads(path.read_text(encoding="utf-8")) if path.exists() else []
+    return entries
 
 
 def write_entries(path: Path, entries: list[Row]) -> None:
