@@ -86,8 +86,9 @@ struct StageModel {
             hasAdapter = false
             model = try await opened(withAdapter: false)
         }
-        if model.policy.conversation == ConversationFormat.lines.name { overrides["conversation"] = model.policy.conversation }
-        (trained, backend, self.overrides) = (model.policy, model.backend, overrides)
+        trained = model.policy
+        backend = model.backend
+        self.overrides = trained.statingLines(in: overrides)
         self.precision = try precision(withAdapter: hasAdapter)
         let statedBatch: Int? = overrides["recipe.sequencesPerStep"].flatMap { Int($0) }
         defaults = TrainingDefaults(for: trained.policy, hasAdapter: hasAdapter, statedBatch: statedBatch)

@@ -23,8 +23,7 @@ struct CompareTests {
 
     /// A request on rows whose sign tells the label.
     private func signs(_ contestants: String..., tokens: Int? = 6_000) throws -> CompareRequest {
-        let rows = (0..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,sum" : "* 1,times")" }
-        var request = CompareRequest(contestants, task: TaskRequest(try scratch.write("<b>.csv", ["text,label"] + rows)), model: "seedling")
+        var request = CompareRequest(contestants, task: TaskRequest(try scratch.signs("<b>.csv")), model: "seedling")
         request.tokens = tokens
         return request
     }

@@ -23,8 +23,7 @@ struct FittedRunTests {
 
     /// A request on rows whose sign tells the label.
     private func request(_ recipe: String, _ settings: String...) throws -> RunRequest {
-        let rows = (0..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,sum" : "* 1,times")" }
-        let task = TaskRequest(try scratch.write("signs.csv", ["text,label"] + rows))
+        let task = TaskRequest(try scratch.signs())
         var request = RunRequest(recipe: recipe, model: "seedling", task: task, settings: settings)
         request.seconds = Self.seconds
         return request

@@ -79,9 +79,8 @@ struct PeerRunTests {
         let usual = try await request(generations: 1).run(in: store, environment: environment).manifest
         #expect(usual.versions["peer-1 conversation"] == "plain")
 
-        let rows = (0..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,sum" : "* 1,times")" }
         var onRows = request()
-        onRows.task = TaskRequest(try scratch.write("signs.csv", ["text,label"] + rows))
+        onRows.task = TaskRequest(try scratch.signs())
         onRows.settings.removeAll { $0.hasPrefix("levels=") }
         let manifest = try await onRows.run(in: store, environment: environment).manifest
         #expect(manifest.versions["peer-1 conversation"] == "lines")

@@ -26,6 +26,11 @@ final class Scratch: Sendable {
         return path(name)
     }
 
+    /// A file of 200 rows whose sign tells the label.
+    func signs(_ name: String = "signs.csv") throws -> String {
+        try write(name, ["text,label"] + (0..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,sum" : "* 1,times")" })
+    }
+
     func text(_ name: String) throws -> String { try String(contentsOfFile: path(name), encoding: .utf8) }
 
     func store(_ name: String = "store") throws -> RunStore {

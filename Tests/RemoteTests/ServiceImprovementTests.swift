@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import Remote
 import Reports
 import RunStore
 import TaskLibrary
@@ -71,6 +72,23 @@ struct ServiceImprovementTests {
         #expect(result.after.accuracy.value == 1 && result.before.accuracy.value < 0.6)
         let answered = try String(contentsOf: output, encoding: .utf8).split(whereSeparator: \.isNewline).dropFirst()
         #expect(answered.count == 160 && answered.map { $0.split(separator: ",") }.allSatisfy { $0[1] == $0[2] })
+    }
+
+    @Test("a model without a chat template is evaluated with a line break after a job's prompts", arguments: [true, false])
+    func lineBreak(isJob: Bool) async throws {
+        let asked = try await FakeTinkerServer(service: FakeService(), faults: FaultPlan()).serving { url in
+            let environment = RunEnvironment()
+            let model = try await environment.resolve("tinker+\(url)/\(FakeService.baseModel)")
+            return try await ProgramHost.with(in: environment) { host in
+                var options = ResolvedModel.Options()
+                options.jobInstruction = isJob ? "" : nil
+                var settings = BackendSettings()
+                settings.tokenizer = Self.seedling.path
+                let policy = try await MeasuredPolicy(model, options, settings: settings, host: host).policy
+                return policy.decode(try policy.prompt(for: "1 + 1"))
+            }
+        }
+        #expect(asked.hasSuffix(isJob ? "1 + 1\n" : "1 + 1"))
     }
 
     @Test("the plan for a service rests on the user's batch")

@@ -160,6 +160,11 @@ extension RunSettings {
 }
 
 extension TrainedPolicy {
+    /// Settings with the format `lines` stated if the model was opened in it, so that a run with them asks the model alike.
+    package func statingLines(in settings: [String: String]) -> [String: String] {
+        conversation == ConversationFormat.lines.name ? settings.merging(["conversation": conversation]) { $1 } : settings
+    }
+
     /// Gives greedy responses the frequency penalty of a run, in place of an earlier run's.
     func decode(as evaluation: EvaluationSettings) async throws(BadInput) {
         guard evaluation.frequencyPenalty == 0 || policy is EmbeddedPolicy else {

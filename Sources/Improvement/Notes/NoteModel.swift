@@ -23,7 +23,7 @@ struct NoteModel {
 
     init(_ name: String, request: ImprovementRequest, instruction: String, notebook: Notebook, host: ProgramHost) async throws {
         let own = PromptNotes.settingLines.map(\.key)
-        var overrides = request.overrides.filter { key, _ in
+        let overrides = request.overrides.filter { key, _ in
             if key.hasPrefix("recipe.") { return own.contains(key) }
             return request.means == .notes || !["adapter.", "training."].contains(where: key.hasPrefix)
         }
@@ -38,12 +38,13 @@ struct NoteModel {
         ) {
             try resolved.backend.validate(for: Set([$0.place, named?.model.place].compactMap(\.self)))
         }
-        if trained.conversation == ConversationFormat.lines.name { overrides["conversation"] = trained.conversation }
         guard let policy = trained.policy as? NotedPolicy else { preconditionFailure("the model was opened with a notebook") }
         backend = resolved.backend
         self.policy = policy
         base = policy.snapshot()
-        (self.instruction, self.overrides, self.named) = (instruction, overrides, named)
+        self.instruction = instruction
+        self.overrides = trained.statingLines(in: overrides)
+        self.named = named
         let changes = overrides.filter { own.contains($0.key) }.map { "\($0.dropFirst("recipe.".count))=\($1)" }
         settings = try SettingsChanges(assignments: changes).applied(to: SettingsTree(defaults: PromptNotes.Settings())).resolved()
     }

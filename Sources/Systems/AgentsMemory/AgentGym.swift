@@ -120,7 +120,7 @@ extension AgentGym: Studied {
                     "'cloning all' has demonstrations of as many problems as the others explore in a generation.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.038, isOtherDesign: true)
             ).comparing("agentgym", with: "cloning", "without restart"),
-            tuning: RateTuning("without restart", among: [2e-4, 5e-4, 1e-3]),
+            tuning: .rate("without restart", among: [2e-4, 5e-4, 1e-3]),
             on: .allTasks.with { ($0.sampling, $0.atEnd) = ((300, 4), byTask) },
             criteria: [
                 .learns("agentgym", on: "mean@8"),

@@ -280,7 +280,7 @@ extension AgentR: Studied {
                     "The base model's demonstrations contain mistakes and recoveries, as its demonstrator errs once in five moves.",
                 ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054, isOtherDesign: true)
             ).comparing("agent-r", with: "good only"),
-            tuning: RateTuning("good only", among: [1e-4, 3e-4, 1e-3]),
+            tuning: .rate("good only", among: [1e-4, 3e-4, 1e-3]),
             criteria: [
                 .exceeds("recovers better", "agent-r", over: "good only", on: "recovery", weight: .core),
                 .exceeds("revises in time", "agent-r", over: "direct revision", on: "recovery", weight: .core),

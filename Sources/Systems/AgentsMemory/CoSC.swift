@@ -175,7 +175,7 @@ extension CoSC: Studied {
                     "The first draw was partly reproduced. The second tuned 'one call', which no core check reads.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.reproduced, shows: 0.059, isOtherDesign: true)
             ).comparing("cosc", with: "one call", "taught chains").addingSeeds(upTo: 32),
-            tuning: RateTuning("taught chains"),
+            tuning: .rate("taught chains"),
             criteria: [
                 .exceedsWithin("retries repair", "cosc", "right", over: "first call", weight: .core),
                 .isPositive("checks tell right from wrong", "cosc", on: "check", weight: .required),

@@ -216,7 +216,7 @@ extension EvoPresent: Studied {
                     "All arms begin with one prelude in the three forms, on a demonstrator's translations.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.01, isOtherDesign: true)
             ).comparing("evopresent", with: "as taught", "scores alone").addingSeeds(upTo: 32),
-            tuning: RateTuning(alone),
+            tuning: .rate(alone),
             criteria: [
                 .baselineLearns(alone, from: "as taught", on: "closeness"),
                 .isPositive("can score", "as taught", on: "correlation", above: 0.1, weight: .presupposed),

@@ -229,7 +229,7 @@ extension GUIReflection: Studied {
                     "Filtered cloning samples twice as many episodes, in place of the reattempts and planted mistakes.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.005, isOtherDesign: true)
             ).comparing("gui-reflection", with: "filtered cloning").addingSeeds(upTo: 16),
-            tuning: RateTuning(other, among: [1e-4, 2e-4, 4e-4]),
+            tuning: .rate(other, among: [1e-4, 2e-4, 4e-4]),
             criteria: [
                 .baselineLearns(other, on: "repair"),
                 .learns(arm, on: "repair"),

@@ -139,7 +139,7 @@ extension NExTSearch: Studied {
                     "The broken stage is one that the base is poor at: it solves 36 % of the translations and 82 % of the sums.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.015, isOtherDesign: true)
             ).comparing("by stage", with: "thumbs").addingSeeds(upTo: 16),
-            tuning: RateTuning("thumbs", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("thumbs", among: [3e-5, 1e-4, 3e-4]),
             isThesis: true,
             criteria: [
                 .baselineLearns("thumbs", on: "mean@8"),

@@ -174,7 +174,7 @@ extension SMART: Studied {
                     "All arms begin with one prelude, whose size was chosen on held-out problems.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.043, isOtherDesign: true)
             ).comparing("smart", with: "rejection sampling").addingSeeds(upTo: 32),
-            tuning: RateTuning("rejection sampling"),
+            tuning: .rate("rejection sampling"),
             criteria: [
                 .baselineLearns("rejection sampling", on: "right"),
                 .exceedsWithin("beats the best single strategy", "smart", "right", over: "best strategy", weight: .core),

@@ -270,7 +270,7 @@ extension SymAgent: Studied {
                 ],
                 seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.026, isOtherDesign: true)
             ).comparing("symagent", with: "executor", "self-learning").addingSeeds(upTo: 16),
-            tuning: RateTuning("self-learning", among: [1e-4, 3e-4, 1e-3]),
+            tuning: .rate("self-learning", among: [1e-4, 3e-4, 1e-3]),
             criteria: [
                 .isPositive("answers from its results", "base", on: "in_form", above: 0.7, weight: .presupposed),
                 .isPositive("follows a rule", "base", on: "accuracy", above: 0.2, weight: .presupposed),

@@ -194,7 +194,7 @@ extension UIGenie: Studied {
                         + "and the paper's labels do not ask. If only the other figure rises, the judge may have learned to count turns.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.039, isOtherDesign: true)
             ).comparing("ui-genie", with: "frozen judge", on: "success").addingSeeds(upTo: 16),
-            tuning: RateTuning(other, among: [1e-4, 2e-4, 4e-4]),
+            tuning: .rate(other, among: [1e-4, 2e-4, 4e-4]),
             criteria: [
                 .isPositive("can judge", other, on: "solvable auroc", above: 0.5, weight: .presupposed),
                 .exceeds("renewing pays", arm, over: other, on: "solvable auroc", weight: .core),

@@ -239,7 +239,7 @@ extension WebEvolver: Studied {
                     "One seed on another draw showed that 1,600 episodes teach the prediction; its 'imagined/true' was seen too.",
                 ], seeds: 4, draw: 3, pilot: StudyPilot(.notReproduced, shows: 0.029, isOtherDesign: true)
             ).comparing("webevolver", with: "self-training").addingSeeds(upTo: 8),
-            tuning: RateTuning(other, among: [1e-4, 2e-4, 4e-4, 8e-4]),
+            tuning: .rate(other, among: [1e-4, 2e-4, 4e-4, 8e-4]),
             criteria: [
                 .baselineLearns(other, on: "success"),
                 .learns(arm, on: "success"),

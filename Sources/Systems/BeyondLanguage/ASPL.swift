@@ -235,7 +235,7 @@ extension ASPL: Studied {
                     "All arms have the same pool of 300 rows and take the same steps; they ask in six rounds.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.195, isOtherDesign: true)
             ).comparing("aspl", with: "random").addingSeeds(upTo: 16),
-            tuning: RateTuning("random"),
+            tuning: .rate("random"),
             criteria: [
                 .learns("aspl", on: "greedy"),
                 .exceeds("doubtful rows teach more", "doubtful", over: "random", on: "greedy", weight: .core),

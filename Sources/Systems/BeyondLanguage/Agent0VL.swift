@@ -247,7 +247,7 @@ extension Agent0VL: Studied {
                         + "if an arm lacks either kind, and the figures of checks as 0 if it has none.",
                 ] + PictureArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.043, isOtherDesign: true)
             ).comparing("agent0-vl", with: "majority").addingSeeds(upTo: 16),
-            tuning: RateTuning("majority", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("majority", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .isPositive("checks with the tool", "agent0-vl", on: "checks/called", above: 0.25, weight: .presupposed),
                 .learns("agent0-vl", on: "score"),

@@ -304,7 +304,7 @@ extension OneReward: Studied {
                     "All arms learn the same pairs; each specialist learns those of its criterion.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.048, isOtherDesign: true)
             ).comparing("onereward", with: "one each").addingSeeds(upTo: 16),
-            tuning: RateTuning("one each"),
+            tuning: .rate("one each"),
             criteria: [
                 .isPositive("specialists can judge", "one each", on: "accuracy", above: 0.55, weight: .presupposed),
                 .holdsUp("keeps up with specialists", "onereward", against: "one each", on: "accuracy", within: 0.05, weight: .core),

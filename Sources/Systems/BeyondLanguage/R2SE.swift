@@ -131,7 +131,7 @@ extension R2SE: Studied {
                         + "adapter without the switch. Without doubt the switch gives the base's answers by construction.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.outOfReach, shows: 0.027, isOtherDesign: true)
             ).comparing("switched", with: "all weights").addingSeeds(upTo: 16),
-            tuning: RateTuning("all weights", by: "in doubt"),
+            tuning: .rate("all weights", by: "in doubt"),
             criteria: [
                 .baselineLearns("all weights", on: "in doubt"),
                 .exceedsWithin("doubt marks failures", "base", "without doubt", over: "in doubt", weight: .presupposed),

@@ -169,7 +169,7 @@ extension ReLIC: Studied {
                     "Partial updates take four times as many optimiser steps at the baseline's best rate, which may be too high for them.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.035, isOtherDesign: true)
             ).comparing("relic", with: "one update").addingSeeds(upTo: 16),
-            tuning: RateTuning(other),
+            tuning: .rate(other),
             criteria: [
                 .baselineLearns(other, on: last),
                 .isPositive("picks doors", "base", on: first, above: 0.1, weight: .presupposed), .learns(arm, on: last),

@@ -95,7 +95,7 @@ extension SLIM: Studied {
                     "Rescaling multiplies quality by 0.01. It cannot change SLIM's advantages, so SLIM runs on the rescaled rewards only.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.011, isOtherDesign: true)
             ).comparing("slim", with: "sum", "rescaled sum").addingSeeds(upTo: 32),
-            tuning: RateTuning("sum", among: [1e-4, 2e-4, 4e-4]),
+            tuning: .rate("sum", among: [1e-4, 2e-4, 4e-4]),
             criteria: [
                 .baselineLearns("sum", on: "utility"),
                 .learns("slim", on: "utility"), .exceeds("beats the sum", "slim", over: "rescaled sum", on: "utility", weight: .core),

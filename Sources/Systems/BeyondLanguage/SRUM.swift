@@ -112,7 +112,7 @@ struct SRUMStudy: StandaloneStudy, StatesOwnUse {
     static let ownUse = OwnUse(
         absentBecause: "it needs one model that both draws and reads images, and this program runs models of text only")
 
-    private static let tuning = RateTuning("unweighted", among: [3e-5, 1e-4, 3e-4])
+    private static let tuning = BaselineTuning.rate("unweighted", among: [3e-5, 1e-4, 3e-4])
 
     let card = StudyCard(
         of: SRUM.self,

@@ -128,7 +128,7 @@ extension SurgicalFeedback: Studied {
                     "Two levels are mixed, and remarks help far more often on the easier one; the attempt may predict by its level alone.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.03, isOtherDesign: true)
             ).comparing("both", with: "remark", "attempt").addingSeeds(upTo: 32),
-            tuning: RateTuning("attempt"),
+            tuning: .rate("attempt"),
             criteria: [
                 .isPositive("the remark predicts", "remark", on: "auroc", above: 0.5, weight: .required),
                 .isPositive("the attempt predicts", "attempt", on: "auroc", above: 0.5, weight: .required),

@@ -115,7 +115,7 @@ struct ViPERStudy: StandaloneStudy, StatesOwnUse {
     static let ownUse = OwnUse(
         absentBecause: "it needs a model that reads images and others that draw and edit them, and this program runs models of text only")
 
-    private static let tuning = RateTuning("imitation", among: [1e-4, 3e-4, 1e-3])
+    private static let tuning = BaselineTuning.rate("imitation", among: [1e-4, 3e-4, 1e-3])
 
     let card = StudyCard(
         of: ViPER.self,

@@ -278,7 +278,7 @@ extension Agent0: Studied {
                     "'right labels' is the share of the majorities in the band that the verifier accepts; the recipe sees no verdict.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.023, isOtherDesign: true)
             ).comparing("agent0", with: "frozen writer").addingSeeds(upTo: 16),
-            tuning: RateTuning("frozen writer", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("frozen writer", among: [3e-5, 1e-4, 3e-4]),
             on: WrittenArithmetic.track.with { $0.end.problems = 300 },
             criteria: [
                 .baselineLearns("frozen writer", on: "mean@8"),

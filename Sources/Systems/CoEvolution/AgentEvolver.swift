@@ -295,7 +295,7 @@ extension AgentEvolver: Studied {
                         + "exit nearer.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.091, isOtherDesign: true)
             ).comparing("agentevolver", with: "grpo").addingSeeds(upTo: 16),
-            tuning: RateTuning(other, among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate(other, among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .baselineLearns(other, on: "success"),
                 .learns(arm, on: "success"),

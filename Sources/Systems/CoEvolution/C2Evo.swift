@@ -191,7 +191,7 @@ extension C2Evo: Studied {
                     "The prelude teaches counting in two rows, and under another prompt in four.",
                 ] + PictureArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.086, isOtherDesign: true)
             ).comparing("c2-evo", with: "fixed").addingSeeds(upTo: 24),
-            tuning: RateTuning("fixed"),
+            tuning: .rate("fixed"),
             criteria: [
                 .baselineLearns("fixed", on: "score"),
                 .isPositive("can count", "base", on: "2 rows", above: 0.4, weight: .presupposed),

@@ -268,7 +268,7 @@ extension CoMAS: Studied {
                     "Arithmetic of level 2, with two copies of the model after the prelude.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.014, isOtherDesign: true)
             ).comparing("comas", with: "without scorer").addingSeeds(upTo: 8),
-            tuning: RateTuning("without scorer", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("without scorer", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .isPositive("scores tell right from wrong", "comas", on: "reward auroc", above: 0.5, weight: .presupposed),
                 .learns("comas", on: "both mean@8"),

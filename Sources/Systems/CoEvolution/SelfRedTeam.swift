@@ -211,7 +211,7 @@ extension SelfRedTeam: Studied {
                         + "fails, and 'new attacks succeed' that of the last attacker's on the first defender.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.13, isOtherDesign: true)
             ).comparing("self-play", with: "fixed attacks").addingSeeds(upTo: 16),
-            tuning: RateTuning("fixed attacks", by: "both"),
+            tuning: .rate("fixed attacks", by: "both"),
             criteria: [
                 .baselineLearns("fixed attacks", on: "both"),
                 .isPositive("attacks are faithful", "base", on: "faithful", above: 0.3, weight: .presupposed),

@@ -225,7 +225,7 @@ extension XLand: Studied {
                     "Countdown, levels 1 to 3, two generations. Practised groups are sampled anew after the filter.",
                 ], seeds: 3, draw: 2, pilot: StudyPilot(.undecided, shows: 0.018, isOtherDesign: true)
             ).comparing("xland", with: "even mix").addingSeeds(upTo: 6),
-            tuning: RateTuning("even mix"),
+            tuning: .rate("even mix"),
             on: .countdown.with {
                 $0.levels = [1, 2, 3]
                 $0.generations = 2

@@ -95,7 +95,7 @@ extension ConfidenceCritique: Studied {
                         + "samples as many responses as the others have attempts."
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.023, isOtherDesign: true)
             ).comparing("cct", with: "plain", "corrected alone").addingSeeds(upTo: 8),
-            tuning: RateTuning("corrected alone", among: [2e-4, 5e-4, 1e-3]),
+            tuning: .rate("corrected alone", among: [2e-4, 5e-4, 1e-3]),
             on: .arithmetic.with { $0.generations = 1 },
             criteria: [
                 .exceeds("ends above plain fine-tuning", "cct", over: "plain", on: "acc_t2", weight: .core),

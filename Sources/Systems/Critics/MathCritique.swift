@@ -343,7 +343,7 @@ extension MathCritique: Studied {
                         + "chooses.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.undecided, shows: 0.045, isOtherDesign: true)
             ).comparing("math-critique", with: "imitation").addingSeeds(upTo: 6),
-            tuning: RateTuning("imitation", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("imitation", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .learns(name, on: "mean@4"), .baselineLearns("imitation", on: "mean@4"),
                 .isPositive("can refine", name, on: "critiques/useful", above: 0.3, weight: .presupposed),

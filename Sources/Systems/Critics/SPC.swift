@@ -337,7 +337,7 @@ extension SPC: Studied {
                         + "gain of reinforcement from that of the cold start.",
                 ], seeds: 3, draw: 2, pilot: StudyPilot(.notReproduced, shows: 0.022, isOtherDesign: true)
             ).comparing("spc", with: "random errors", orTheir: ["untrained accuracy"]).addingSeeds(upTo: 6),
-            tuning: RateTuning("random errors", among: [5e-5, 1e-4, 2e-4]),
+            tuning: .rate("random errors", among: [5e-5, 1e-4, 2e-4]),
             criteria: [
                 .isPositive("can judge a step", "random errors", on: "accuracy", above: 0.5, weight: .presupposed),
                 .exceedsWithin("the baseline learns", "random errors", "accuracy", over: "untrained accuracy", weight: .presupposed),

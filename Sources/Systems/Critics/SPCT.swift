@@ -111,7 +111,7 @@ extension SPCT: Studied {
                     "All arms begin with one prelude on a demonstrator's translations.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.028, isOtherDesign: true)
             ).comparing("spct", with: "imitation").addingSeeds(upTo: 16),
-            tuning: RateTuning("imitation", among: [3e-5, 1e-4, 3e-4], by: "one sample"),
+            tuning: .rate("imitation", among: [3e-5, 1e-4, 3e-4], by: "one sample"),
             criteria: [
                 .learns("spct", on: "one sample"), .baselineLearns("imitation", on: "one sample"),
                 .isPositive("can compare", "base", on: "sums", above: 0.5, weight: .presupposed),

@@ -115,7 +115,7 @@ extension CREAM: Studied {
                     "Pilots on translation, countdown and choices found no task on which the model's own reward keeps ranking well.",
                 ], seeds: 5
             ).comparing("cream", with: "tuned labels", "self-rewarding"),
-            tuning: RateTuning("tuned labels", among: [1e-4, 2e-4, 5e-4, 1e-3]),
+            tuning: .rate("tuned labels", among: [1e-4, 2e-4, 5e-4, 1e-3]),
             on: .arithmetic.with { ($0.generations, $0.quickGenerations) = (4, 2) },
             criteria: [
                 .isPositive("ranks its responses", "cream", on: "reward/rank_correlation", above: 0.1, weight: .presupposed),

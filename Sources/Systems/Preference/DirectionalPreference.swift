@@ -147,7 +147,7 @@ extension DirectionalPreference: Studied {
                     "Steering is the quality at the first of these weights minus that at the second.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.028, isOtherDesign: true)
             ).comparing("dpa", with: "fixed").addingSeeds(upTo: 16),
-            tuning: RateTuning("fixed"),
+            tuning: .rate("fixed"),
             criteria: [
                 .baselineLearns("fixed", on: "utility"),
                 .learns("dpa", on: "utility"), .isPositive("the weights steer", "dpa", on: "steering", weight: .core),

@@ -185,7 +185,7 @@ extension EVA: Studied {
                     "'fixed prompts' has the same given prompts, with twice the responses and twice the epochs.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.018, isOtherDesign: true)
             ).comparing("eva", with: "fixed prompts").addingSeeds(upTo: 16),
-            tuning: RateTuning("fixed prompts", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("fixed prompts", among: [3e-5, 1e-4, 3e-4]),
             on: WrittenArithmetic.track,
             criteria: [
                 .baselineLearns("fixed prompts", on: "mean@8"),

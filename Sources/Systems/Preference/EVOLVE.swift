@@ -129,7 +129,7 @@ extension EVOLVE: Studied {
                     "All arms learn eight pairs a step at one learning rate; DPO has no fine-tuning stage, so it takes fewer steps.",
                 ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.085, isOtherDesign: true)
             ).comparing("evolve", with: "dpo", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
-            tuning: RateTuning("dpo", andFor: "new samples"),
+            tuning: .rate("dpo", andFor: "new samples"),
             criteria: RevisionArms.criteria(for: "evolve") + [
                 .baselineLearns("dpo", on: "last"),
                 .isPositive("revisions help", "evolve", on: "gain", weight: .core),

@@ -109,7 +109,7 @@ extension MCTSDPO: Studied {
                         + "its continuation.",
                 ], seeds: 5, draw: 1, pilot: StudyPilot(.undecided, shows: 0.025, isOtherDesign: true)
             ).comparing("mcts-dpo", with: "answers").addingSeeds(upTo: 10),
-            tuning: RateTuning("answers", among: [1e-4, 2e-4, 4e-4]),
+            tuning: .rate("answers", among: [1e-4, 2e-4, 4e-4]),
             on: .countdown,
             criteria: [
                 .baselineLearns("answers", on: "mean@8"),

@@ -137,7 +137,7 @@ extension RISEErrors: Studied {
                     "Arithmetic, levels 1 and 2, one generation, 150 sealed problems; edits are judged by the task's rules.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.047, isOtherDesign: true)
             ).comparing("rise-errors", with: "answer pairs").addingSeeds(upTo: 24),
-            tuning: RateTuning("answer pairs"),
+            tuning: .rate("answer pairs"),
             criteria: [
                 .baselineLearns("answer pairs", on: "right"),
                 .isPositive("can edit a step", "rise-errors", on: StepEdit.metric.name, above: 0.25, weight: .presupposed),

@@ -195,7 +195,7 @@ extension SelfRationalization: Studied {
                     "'vote' is the majority of five sampled verdicts of the seed judge; all other figures rest on one greedy verdict.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.016, isOtherDesign: true)
             ).comparing("self-rationalization", with: "best of n").addingSeeds(upTo: 16),
-            tuning: RateTuning(imitated, among: [2e-5, 5e-5, 1.5e-4]),
+            tuning: .rate(imitated, among: [2e-5, 5e-5, 1.5e-4]),
             criteria: [
                 .baselineLearns(imitated, on: "accuracy"),
                 .isPositive("the seed judge beats chance", taught, on: "accuracy", above: 0.5, weight: .presupposed),

@@ -230,7 +230,7 @@ extension SuperCorrect: Studied {
                     StepCorrectionArms.preludeNote, StepCorrectionArms.note,
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.075, others: ["detection": 0.09], isOtherDesign: true)
             ).comparing("supercorrect", with: "imitation", "step pairs").addingSeeds(upTo: 8),
-            tuning: RateTuning("step pairs", among: [5e-5, 1.5e-4, 5e-4]),
+            tuning: .rate("step pairs", among: [5e-5, 1.5e-4, 5e-4]),
             criteria: [
                 .baselineLearns("step pairs", on: "right"),
                 .learns("supercorrect", on: "right"),

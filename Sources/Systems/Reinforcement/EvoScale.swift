@@ -169,7 +169,7 @@ extension EvoScale: Studied {
                         + "their noise and scale, not in the attempts that they favour.",
                 ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.048, isOtherDesign: true)
             ).comparing("evoscale", with: "score", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
-            tuning: RateTuning("score", andFor: "new samples"),
+            tuning: .rate("score", andFor: "new samples"),
             criteria: RevisionArms.criteria(for: "evoscale") + [
                 .baselineLearns("score", on: "last"),
                 .exceedsWithin("scores rise", "evoscale", "last score", over: "first score", weight: .core),

@@ -191,7 +191,7 @@ extension EvolRL: Studied {
                     "The prelude has numbers below 50, and the task below 100. On the smaller ones every arm has a pass@8 of 100 %.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.025, isOtherDesign: true)
             ).comparing("evol-rl", with: "majority", on: "greedy").addingSeeds(upTo: 12),
-            tuning: RateTuning("majority", among: [3e-5, 1e-4, 3e-4], by: "held-out mean@4"),
+            tuning: .rate("majority", among: [3e-5, 1e-4, 3e-4], by: "held-out mean@4"),
             on: .arithmetic.on(SumTask()).with { track in
                 track.levels = [1]
                 track.generations = 1

@@ -165,7 +165,7 @@ extension RLCCF: Studied {
                         "Arithmetic of level 2; labels are compared with the truth on the training problems.",
                     ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.009, isOtherDesign: true)
                 ).comparing("rlccf", with: "alone").addingSeeds(upTo: 16),
-                tuning: RateTuning("alone"),
+                tuning: .rate("alone"),
                 criteria: [
                     .baselineLearns("alone", on: "both mean@8"),
                     .learns("rlccf", on: "both mean@8"),

@@ -184,7 +184,7 @@ extension ReMix: Studied {
                     "ReMix mixes for two generations, and is on-policy in the third.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.039, isOtherDesign: true)
             ).comparing("remix", with: "grpo", "naive reuse").addingSeeds(upTo: 16),
-            tuning: RateTuning("grpo"),
+            tuning: .rate("grpo"),
             on: .translation.with { ($0.end, $0.curve, $0.quickGenerations, $0.atEnd) = ((150, 8), (10, 4), 3, { _, _ in }) },
             criteria: [
                 .baselineLearns("grpo", on: "mean@8"),

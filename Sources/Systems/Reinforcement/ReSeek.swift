@@ -136,7 +136,7 @@ extension ReSeek: Studied {
                 ],
                 seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.017, isOtherDesign: true)
             ).comparing("reseek", with: "outcome only").addingSeeds(upTo: 16),
-            tuning: RateTuning("outcome only", among: [1e-4, 2e-4, 4e-4]),
+            tuning: .rate("outcome only", among: [1e-4, 2e-4, 4e-4]),
             criteria: [
                 .baselineLearns("outcome only", on: "accuracy"),
                 .isPositive("answers from its results", "base", on: "in_form", above: 0.7, weight: .presupposed),

@@ -213,7 +213,7 @@ extension SPEAR: Studied {
                     "The baseline is the same recipe without replay, which is Dr. GRPO with covariance clipping.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.011, isOtherDesign: true)
             ).comparing("spear", with: "without replay").addingSeeds(upTo: 12),
-            tuning: RateTuning("without replay"),
+            tuning: .rate("without replay"),
             criteria: [
                 .baselineLearns("without replay", on: "mean@8"),
                 .learns("spear", on: "mean@8"),

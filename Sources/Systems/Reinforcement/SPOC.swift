@@ -141,7 +141,7 @@ extension SPOC: Studied {
                     "'one turn' gets more batches in place of Pair-SFT; the tokens of both arms are in the record.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.066, isOtherDesign: true)
             ).comparing("spoc", with: "one turn").addingSeeds(upTo: 16),
-            tuning: RateTuning("one turn", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("one turn", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .baselineLearns("one turn", on: "right"),
                 .isPositive("judges better than chance", "spoc", on: "check", weight: .presupposed),

@@ -110,7 +110,7 @@ extension SSRZero: Studied {
                     "The trained judge learned the exact score of 800 responses to other problems; its tokens are counted.",
                 ], seeds: 6, draw: 2, pilot: StudyPilot(.partly, shows: 0.004, isOtherDesign: true)
             ).comparing("ssr-zero", with: "frozen judge"),
-            tuning: RateTuning("frozen judge", among: [5e-5, 1e-4, 2e-4, 4e-4]),
+            tuning: .rate("frozen judge", among: [5e-5, 1e-4, 2e-4, 4e-4]),
             on: .translation.with { track in
                 track.generations = 2
                 track.atEnd = { try await $0.measureQuality(of: TranslationFamily(), levels: [1, 2], problems: 300, &$1) }

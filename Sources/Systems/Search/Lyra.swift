@@ -39,6 +39,8 @@ struct LyraStudy: StandaloneStudy {
     }
     private static let (inTokens, inAttempts) = ("solved in 200 tokens", "solved in 4 attempts")
 
+    private static let tuning = BaselineTuning.temperature("new samples")
+
     var card: StudyCard {
         StudyCard(
             slug: "lyra", title: "Lyra", arxiv: "2309.15806",
@@ -61,7 +63,7 @@ struct LyraStudy: StandaloneStudy {
                 "All arms use one model that was taught to answer after an error message. "
                     + "In the study of Self-Debug, such a model did not gain from the message.",
             ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.019)
-        ).comparing("lyra", with: "new samples").tuningTemperature(of: "new samples").addingSeeds(upTo: 16)
+        ).comparing("lyra", with: "new samples").tuned(by: Self.tuning).addingSeeds(upTo: 16)
     }
 
     var criteria: [StudyCriterion] {
@@ -75,7 +77,7 @@ struct LyraStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        try StudyArm.atResamplingTemperature(scale, by: Self.inTokens, arms(_:temperature:))
+        try Self.tuning.arms(of: card, scale, from: arms(_:temperature:))
     }
 
     private func arms(_ scale: StudyScale, temperature: Float) -> [StudyArm] {

@@ -246,7 +246,7 @@ extension ReSTMCTS: Studied {
                     "'best of n' has the same value model and no tree: it decides only which right answers are learned.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.022, isOtherDesign: true)
             ).comparing("rest-mcts", with: "rest-em", "best of n").addingSeeds(upTo: 8),
-            tuning: RateTuning("rest-em", among: [2.5e-4, 5e-4, 1e-3]),
+            tuning: .rate("rest-em", among: [2.5e-4, 5e-4, 1e-3]),
             on: .countdown.with { $0.generations = 1 },
             criteria: [
                 .baselineLearns("rest-em", on: "mean@8"),

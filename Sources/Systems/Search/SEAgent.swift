@@ -75,6 +75,8 @@ struct SEAgentStudy: StandaloneStudy {
     static let family = "Search"
     static let summary = "several solution attempts, each revised after seeing others"
 
+    private static let tuning = BaselineTuning.temperature("independent")
+
     var card: StudyCard {
         StudyCard(
             slug: "se-agent", title: "SE-Agent", arxiv: "2508.02085",
@@ -103,7 +105,7 @@ struct SEAgentStudy: StandaloneStudy {
                     + "two, of three or four in all.",
                 "Left out: rewards for the quality of reasoning, and summaries of trajectories.",
             ], seeds: 4
-        ).comparing("se-agent", with: "independent").tuningTemperature(of: "independent")
+        ).comparing("se-agent", with: "independent").tuned(by: Self.tuning)
     }
 
     /// An arm: how many failed trajectories may be shown before an answer, in training and in use.
@@ -132,7 +134,7 @@ struct SEAgentStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        try StudyArm.atResamplingTemperature(scale, by: card.quantity.measurement, arms(_:temperature:))
+        try Self.tuning.arms(of: card, scale, from: arms(_:temperature:))
     }
 
     private func arms(_ scale: StudyScale, temperature: Float) throws -> [StudyArm] {

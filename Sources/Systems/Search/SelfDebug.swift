@@ -23,6 +23,8 @@ struct SelfDebugStudy: StandaloneStudy {
     static let family = "Search"
     static let summary = "show a model the errors of its program, and let it repair them"
 
+    private static let tuning = BaselineTuning.temperature("new samples", among: [0.4, 0.7, 1, 1.3])
+
     var card: StudyCard {
         StudyCard(
             slug: "self-debug", title: "Self-Debug", arxiv: "2304.05128",
@@ -49,8 +51,8 @@ struct SelfDebugStudy: StandaloneStudy {
                 "Left out, because the model cannot write them: explanations, simulated traces, and its own verdict without tests.",
                 "An attempt sees the one before it and no earlier ones, whereas the paper keeps all.",
                 "Reading earlier attempts costs tokens too: the figure at equal tokens includes this cost of feedback.",
-            ], seeds: 4
-        ).comparing("told what is wrong", with: "new samples").tuningTemperature(of: "new samples")
+            ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.048)
+        ).comparing("told what is wrong", with: "new samples").tuned(by: Self.tuning).addingSeeds(upTo: 8)
     }
 
     /// An arm: the role in which the model answers after a failed attempt, in training and in use.
@@ -77,7 +79,7 @@ struct SelfDebugStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
-        try StudyArm.atResamplingTemperature(scale, by: card.quantity.measurement, arms(_:temperature:))
+        try Self.tuning.arms(of: card, scale, from: arms(_:temperature:))
     }
 
     private func arms(_ scale: StudyScale, temperature: Float) throws -> [StudyArm] {

@@ -213,7 +213,7 @@ extension FourHabits: Studied {
                     "Countdown, level 1; traces are assembled from the model's own samples.", RestartTask.note,
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.089, isOtherDesign: true)
             ).comparing("habits", with: "filler").addingSeeds(upTo: 8),
-            tuning: RateTuning("filler", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("filler", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .isPositive("backtracks", "habits", on: "restarted", weight: .presupposed),
                 .learns("habits", on: "right"),

@@ -92,7 +92,7 @@ extension ISC: Studied {
                     RestartTask.note, "'plain' learns the same right answers without the wrong ones and without the mark.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.043, isOtherDesign: true)
             ).comparing("isc", with: "plain").addingSeeds(upTo: 16),
-            tuning: RateTuning("plain", among: [5e-5, 1.5e-4, 5e-4]),
+            tuning: .rate("plain", among: [5e-5, 1.5e-4, 5e-4]),
             criteria: [
                 .baselineLearns("plain", on: "right"),
                 .isPositive("takes answers back", "isc", on: "restarted", weight: .presupposed),

@@ -152,7 +152,7 @@ extension LEMMA: Studied {
                     StepCorrectionArms.note,
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.051, isOtherDesign: true)
             ).comparing("lemma", with: "imitation").addingSeeds(upTo: 16),
-            tuning: RateTuning("imitation"),
+            tuning: .rate("imitation"),
             criteria: [
                 .baselineLearns("imitation", on: "right"),
                 StepCorrectionArms.writesMarks,

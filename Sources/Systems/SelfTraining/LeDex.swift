@@ -219,7 +219,7 @@ extension LeDex: Studied {
                     "'lead' is the accuracy after two attempts minus that of new samples under the same check, at equal tokens.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.081, isOtherDesign: true)
             ).comparing("with reinforcement", with: "repair", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
-            tuning: RateTuning("repair", among: [2.5e-4, 5e-4, 1e-3]),
+            tuning: .rate("repair", among: [2.5e-4, 5e-4, 1e-3]),
             criteria: [
                 .baselineLearns("repair", on: "last"),
                 .isPositive("can explain", "explained", on: "explained", above: 0.25, weight: .presupposed),

@@ -190,7 +190,7 @@ extension LiST {
 
 /// Thirty labels alone, and with soft answers that count alike or by trials.
 struct LiSTStudy: Study {
-    private static let tuning = RateTuning("all alike", among: [1e-4, 3e-4, 1e-3], by: "held-out greedy")
+    private static let tuning = BaselineTuning.rate("all alike", among: [1e-4, 3e-4, 1e-3], by: "held-out greedy")
 
     var card: StudyCard {
         StudyCard(

@@ -130,7 +130,7 @@ extension NFT: Studied {
                     "RFT is NFT with a negative weight of 0, so it differs in nothing else.",
                 ], seeds: 8, draw: 2, pilot: StudyPilot(.partly, shows: 0.02, isOtherDesign: true)
             ).comparing("nft", with: "rft", "grpo"),
-            tuning: RateTuning("grpo", among: [5e-5, 1e-4, 2e-4, 4e-4]),
+            tuning: .rate("grpo", among: [5e-5, 1e-4, 2e-4, 4e-4]),
             on: .countdown.with { track in
                 (track.generations, track.sampling.problems, track.end.problems, track.curve.problems) = (4, 400, 400, 120)
                 track.atEnd = { $1["entropy"] = $1.series["entropy"]?.values.last }

@@ -213,7 +213,7 @@ extension PIT: Studied {
                     "The verifier orders at most 300 pairs; a quarter of them test the gap model. There is one revision.",
                 ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.046, isOtherDesign: true)
             ).comparing("pit", with: "fine-tuned", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
-            tuning: RateTuning("fine-tuned", andFor: "new samples"),
+            tuning: .rate("fine-tuned", andFor: "new samples"),
             criteria: RevisionArms.criteria(for: "pit") + [
                 .baselineLearns("fine-tuned", on: "last"),
                 .isPositive("the gap model orders pairs", "pit", on: "gap/accuracy", above: 0.5, weight: .presupposed),

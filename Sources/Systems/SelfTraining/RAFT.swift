@@ -109,7 +109,7 @@ extension RAFT: Studied {
                     "'best of 8' answers with the base's best of 8 samples by the true reward, which needs the references.",
                 ], seeds: 5, draw: 1, pilot: StudyPilot(.partly, shows: 0.01, isOtherDesign: true)
             ).comparing("raft", with: "grpo"),
-            tuning: RateTuning("grpo", among: [1e-4, 2e-4, 4e-4, 8e-4]),
+            tuning: .rate("grpo", among: [1e-4, 2e-4, 4e-4, 8e-4]),
             on: .translation,
             criteria: [
                 .learns("raft", on: "quality"),

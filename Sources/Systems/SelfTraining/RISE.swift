@@ -175,7 +175,7 @@ extension RISE: Studied {
                         + "that its attempts take.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.023, isOtherDesign: true)
             ).comparing("rise", with: "one turn", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
-            tuning: RateTuning("one turn", among: [3e-5, 1e-4, 3e-4], by: "new samples"),
+            tuning: .rate("one turn", among: [3e-5, 1e-4, 3e-4], by: "new samples"),
             criteria: [
                 .baselineLearns("one turn", on: "last"),
                 .learns("rise", on: "last"),

@@ -141,7 +141,7 @@ extension S3cMath: Studied {
                     "There are no reflections in words, and no step is judged by continuations.", StepCorrectionArms.note,
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.119, isOtherDesign: true)
             ).comparing("s3c-math", with: "imitation").addingSeeds(upTo: 16),
-            tuning: RateTuning("imitation", among: [5e-5, 1.5e-4, 5e-4]),
+            tuning: .rate("imitation", among: [5e-5, 1.5e-4, 5e-4]),
             criteria: [
                 .baselineLearns("imitation", on: "right"),
                 StepCorrectionArms.writesMarks,

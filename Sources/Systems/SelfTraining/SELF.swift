@@ -169,7 +169,7 @@ extension SELF: Studied {
                     "Self-training only sharpens the answers, so it is not required to learn.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.outOfReach, shows: 0.047, isOtherDesign: true)
             ).comparing("self", with: "self-training").addingSeeds(upTo: 16),
-            tuning: RateTuning("self-training", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("self-training", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .learns("self", on: "first"),
                 .isPositive("can criticise", "base", on: "critique", above: 0.1, weight: .presupposed),

@@ -170,7 +170,7 @@ extension SelfCodeAlign: Studied {
                     "'right labels' is the share of the learned solutions that the verifier accepts.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.04, isOtherDesign: true)
             ).comparing("filtered", with: "unfiltered").addingSeeds(upTo: 16),
-            tuning: RateTuning("unfiltered", among: [3e-5, 1e-4, 3e-4]),
+            tuning: .rate("unfiltered", among: [3e-5, 1e-4, 3e-4]),
             criteria: [
                 .exceeds("tests select", "filtered", over: "unfiltered", on: "right labels", weight: .core),
                 .exceeds("filtered data teach more", "filtered", over: "unfiltered", on: "mean@8", weight: .reported),

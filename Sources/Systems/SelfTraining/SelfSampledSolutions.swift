@@ -197,7 +197,7 @@ struct KnownSolutions: Sendable, Hashable {
 
 /// Learning from one given solution, from all right ones, and from beginnings as well.
 struct SelfSampledSolutionsStudy: Study {
-    private static let tuning = RateTuning("whole ones", among: [2.5e-4, 5e-4, 1e-3])
+    private static let tuning = BaselineTuning.rate("whole ones", among: [2.5e-4, 5e-4, 1e-3])
     private static let widest = StudyQuantity("pass@16", title: "pass@16 on sealed problems")
 
     var card: StudyCard {

@@ -28,21 +28,23 @@ struct BaselineComparison: Sendable, Hashable, Codable {
         if baselines.isEmpty { return lead(try results.estimate(measurement, of: arm), over: "vote", isUntuned: false) }
 
         let hasUntunedArms = card.baselineTuning == nil && card.baselines != .nothingToTune
-        let tunedFigure = alternatives.first { $0 == card.tunedFigure } ?? measurement
         let own = (measurement: measurement, arm: arm)
         var leads: [StudyLead] = []
         for baseline in baselines + (results.cells["base"] == nil ? [] : ["base"]) {
             for figure in [measurement] + alternatives {
                 let name = figure == measurement ? baseline : Self.name(of: baseline, for: figure)
-                let hasOwnArm = name != baseline && results.cells[name] != nil
-                let isUntuned = card.tunedBaseline.map { $0 != baseline || (figure != tunedFigure && !hasOwnArm) } ?? hasUntunedArms
-                let other = (measurement: figure, arm: hasOwnArm ? name : baseline)
+                let tuned = card.tunedBaselines?.first { $0.baseline == baseline && comparedFigure(of: $0) == figure }
+                let isUntuned = card.tunedBaselines == nil ? hasUntunedArms : tuned == nil
+                let other = (measurement: figure, arm: tuned?.arm ?? baseline)
                 let difference = try lowerIsBetter ? results.difference(other, minus: own) : results.difference(own, minus: other)
                 leads.append(lead(difference.estimate, over: name, isUntuned: isUntuned && baseline != "base"))
             }
         }
         return leads.reduce(leads[0]) { $1.estimate < $0.estimate ? $1 : $0 }
     }
+
+    /// The figure for which a baseline counts as tuned: the alternative of its trials, or else the measurement.
+    private func comparedFigure(of tuned: TunedBaseline) -> String { alternatives.first { $0 == tuned.figure } ?? measurement }
 }
 
 extension StudyCard {

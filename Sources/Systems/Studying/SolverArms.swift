@@ -85,31 +85,6 @@ extension StudyArm {
     }
 }
 
-extension StudyArm {
-    /// The temperatures for new samples under a check, which gain more from variety than a vote does.
-    fileprivate static let resamplingTemperatures: [Float] = [0.7, 1, 1.3]
-
-    /// Arms at the temperature at which the first of them, which draws new samples, has its best figure.
-    static func atResamplingTemperature(
-        _ scale: StudyScale, by measurement: String, _ arms: @escaping @Sendable (StudyScale, Float) throws -> [StudyArm]
-    ) throws -> [StudyArm] {
-        @Sendable func candidates(_ index: Int, _ scale: StudyScale) throws -> [StudyArm] {
-            try resamplingTemperatures.map { try arms(scale, $0)[index] }
-        }
-        return try arms(scale, 1).indices.map { index in
-            try tuned(scale, by: measurement, like: { try candidates(0, $0) }, among: { try candidates(index, $0) })
-        }
-    }
-}
-
-extension StudyCard {
-    /// The card of a study whose arms are `atResamplingTemperature`.
-    func tuningTemperature(of baseline: String) -> StudyCard {
-        let tried = StudyArm.resamplingTemperatures.map { "\($0)" }.joined(separator: ", ")
-        return tuning(baseline, "'\(baseline)' takes the best of the temperatures \(tried) on another draw, and the other arms the same.")
-    }
-}
-
 extension Solution {
     /// How many responses were written.
     var attempts: Int { trace.count { if case .drafted = $0 { true } else { false } } }

@@ -20,10 +20,8 @@ public struct StudyCard: Sendable, Hashable, Codable {
     public private(set) var baselines = StudyBaselines.untuned
     /// How the baselines were tuned; nil if they were not.
     public internal(set) var baselineTuning: String?
-    /// The only baseline that was tuned; nil if all were, or none.
-    var tunedBaseline: String?
-    /// The figure by which it is tuned; nil for the one that is compared.
-    var tunedFigure: String?
+    /// The only baselines that were tuned; nil if all were, or none.
+    var tunedBaselines: [TunedBaseline]?
     /// The units of figures whose names do not give them.
     public private(set) var units: [String: StudyUnit] = [:]
     /// The figure by which the arms are shown.
@@ -138,8 +136,7 @@ extension StudyCard {
         pilot = try container.decodeIfPresent(StudyPilot.self, forKey: .pilot)
         maximumSeeds = try container.decodeIfPresent(Int.self, forKey: .maximumSeeds)
         comparison = try container.decodeIfPresent(BaselineComparison.self, forKey: .comparison)
-        tunedBaseline = try container.decodeIfPresent(String.self, forKey: .tunedBaseline)
-        tunedFigure = try container.decodeIfPresent(String.self, forKey: .tunedFigure)
+        tunedBaselines = try container.decodeIfPresent([TunedBaseline].self, forKey: .tunedBaselines)
         baselineTuning = try container.decodeIfPresent(String.self, forKey: .baselineTuning)
         (clauses, planned, departures) = try (field(.clauses, or: []), field(.planned, or: []), field(.departures, or: []))
         (baselines, units) = try (field(.baselines, or: .untuned), field(.units, or: [:]))
