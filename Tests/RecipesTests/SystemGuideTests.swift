@@ -81,6 +81,19 @@ struct SystemGuideTests {
         #expect(losers.intersection(recommended) == [])
     }
 
+    @Test("an interval in a note is that of a card's command")
+    func notedFigures() throws {
+        let figures = try Self.figures("commands")
+        let noted = Self.goals.flatMap { goal in
+            (goal.note ?? "").matches(of: /\+[\d.]+( points)? \[.*?\]/).map { (goal: goal, figure: String($0.output.0)) }
+        }
+        #expect(noted.count == 4)
+        for (goal, figure) in noted {
+            let findings = figures.filter { (goal.recommended + goal.others).contains($0.system) }.flatMap { $0.findings ?? [] }
+            #expect(findings.contains { $0.contains(figure) }, "\(goal.name): \(figure)")
+        }
+    }
+
     @Test("advice has the first command, and the systems with their verdicts and commands")
     func advice() throws {
         let advice = try SystemGuide.advice(have: "verifier", want: "accuracy")
@@ -158,6 +171,7 @@ struct SystemGuideTests {
         let seeds: Int?
         let plain: Rival?
         let standing: String?
+        let findings: [String]?
     }
 
     private static func figures(_ name: String) throws -> [Figure] {

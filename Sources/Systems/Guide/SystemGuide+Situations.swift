@@ -70,7 +70,10 @@ extension SystemGuide {
             Goal(
                 "labels", "to label only the rows that matter", page: "guides/improve", start: "improve rows.csv --ask 400 --time 20m",
                 recommended: ["aspl"],
-                note: "aspl won with an encoder, which --ask uses, and lost without one; give 'run' --set recipe.embeddings=ENCODER."),
+                arguments: [
+                    "aspl": "run aspl --task my.jsonl --verifier label --model DIR --time 20m "
+                        + "--set recipe.embeddings=sentence-transformers/all-MiniLM-L6-v2"
+                ], note: "aspl won with an encoder, which --ask uses too, and lost without one."),
             Goal(
                 "problems", "more problems, written by the model", page: "guides/improve",
                 recommended: ["self-instruct"], others: ["self-code-align", "agent0", "eva", "c2-evo"],
@@ -141,10 +144,12 @@ extension SystemGuide {
             Goal(
                 "learning", "a model that learns in use", page: "guides/learning", recommended: ["from-use"],
                 others: ["imbue", "ltm-omne"],
-                arguments: ["from-use": "serve --model DIR --learn"]),
+                arguments: ["from-use": "serve --model DIR --learn"],
+                note: "On a real model, imbue beat the greedy response: +16.0 points [7.0, 25.0]. It was not compared with training."),
             Goal(
                 "rules", "the same without training", page: "guides/learning", recommended: ["feedback-markov"], others: ["droc"],
-                arguments: ["droc": "serve --model DIR --learn --learn-by rules"]),
+                arguments: ["droc": "serve --model DIR --learn --learn-by rules"],
+                note: "On a real model with simulated users, feedback-markov beat the model without it: +63.3 points [46.7, 80.0]."),
         ])
 
     private static let model = Situation(
@@ -183,7 +188,8 @@ extension SystemGuide {
             Goal(
                 "classifier", "a classifier that keeps up", page: "guides/numbers", recommended: ["uer"],
                 others: ["reloop2", "homeostatic"],
-                note: "Take uer if new classes arrive. On drifting labels a constant rate has beaten homeostatic."),
+                note: "Take uer if new classes arrive; on real digits it beat replay: +4.2 points [1.8, 6.5]. "
+                    + "On drifting labels a constant rate has beaten homeostatic."),
             Goal(
                 "forecast", "long forecasts of a series", page: "guides/numbers",
                 start: "fit svi --rows series.csv --output DIR --set cleanShare=1", recommended: [], others: ["svi"],
@@ -207,7 +213,8 @@ extension SystemGuide {
                     + "first; sail needs a denoiser."),
             Goal(
                 "offline", "a controller from logs alone", page: "guides/numbers", recommended: ["a2pr", "hilp"],
-                note: "a2pr needs rewards in the logs; hilp needs none, and takes its goals later."),
+                note: "a2pr needs rewards in the logs; hilp needs none, and takes its goals later. On a pendulum's log, its distances "
+                    + "beat Euclidean ones: +0.1048 [0.05684, 0.1528] in rank correlation."),
         ])
 
     private static let papers = Situation(
