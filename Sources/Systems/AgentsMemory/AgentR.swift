@@ -279,7 +279,7 @@ extension AgentR: Studied {
                         + "beginnings.",
                     "The base model's demonstrations contain mistakes and recoveries, as its demonstrator errs once in five moves.",
                 ], seeds: 4, draw: 4, pilot: StudyPilot(.undecided, shows: 0.054, isOtherDesign: true)
-            ).comparing("agent-r", with: "good only"),
+            ).comparing("agent-r", with: "good only").tunedAfterResults(),
             tuning: .rate("good only", among: [1e-4, 3e-4, 1e-3]),
             criteria: [
                 .exceeds("recovers better", "agent-r", over: "good only", on: "recovery", weight: .core),

@@ -12,6 +12,7 @@ struct EditScoreStudy: StandaloneStudy {
     /// How many problems teach each judge, with four scored answers to each.
     private static let problemCounts = [0, 50, 200, 800]
     private static let judges = problemCounts.map { "\($0 * 4) answers" }
+    private static let tuning = BaselineTuning.rate(judges[0], among: [3e-5, 1e-4, 3e-4])
 
     var card: StudyCard {
         StudyCard(
@@ -27,7 +28,6 @@ struct EditScoreStudy: StandaloneStudy {
                 "Averaging several readings of a judge raises both.",
             ],
             departures: ["The number of readings is not varied, and no arm is fine-tuned or picks the best of 16."],
-            baselines: .nothingToTune,
             units: ["judge/ranking": .share],
             quantity: .quality,
             curves: [StudyQuantity("mean@4", title: "exact translations, mean@4")],
@@ -39,8 +39,8 @@ struct EditScoreStudy: StandaloneStudy {
                 "Ranking accuracy is measured on responses to other problems; each judge's training and test data are 4,000 responses "
                     + "together.",
                 "The paper's two views of an edit, and the lesser of their scores, have no counterpart in one graded translation.",
-            ], seeds: 4, draw: 2, pilot: StudyPilot(.undecided, shows: 0.007, others: ["the correlation": 0.98], isOtherDesign: true)
-        ).comparing("3200 answers", with: "0 answers").addingSeeds(upTo: 8)
+            ], seeds: 4, draw: 3, pilot: StudyPilot(.partly, shows: 0.011, others: ["the correlation": 0.22], isOtherDesign: true)
+        ).comparing("3200 answers", with: "0 answers").tuned(by: Self.tuning).addingSeeds(upTo: 8)
     }
 
     var criteria: [StudyCriterion] {
@@ -70,12 +70,17 @@ struct EditScoreStudy: StandaloneStudy {
     }
 
     func arms(_ scale: StudyScale) throws -> [StudyArm] {
+        try Self.tuning.arms(of: card, scale, from: arms(_:learningRate:))
+    }
+
+    private func arms(_ scale: StudyScale, learningRate: Float) throws -> [StudyArm] {
         let track = StudyTrackArms(track: StudyTrack.translation.with { $0.generations = 1 }, scale: scale)
         let all = scale.pick(1000, quick: 12)
         return [track.base]
             + (try zip(Self.problemCounts, Self.judges).map { taught, name in
                 var settings = JudgedReinforcement.Settings()
                 (settings.judging, settings.verifiedShare, settings.klCoefficient) = (.trained, 0, 0.1)
+                settings.learningRate = learningRate
                 settings.steps = scale.pick(24, quick: 2)
                 settings.problemsPerStep = scale.pick(16, quick: 4)
                 settings.lessons = min(taught, all - 4)

@@ -138,7 +138,6 @@ extension InternalConsistency: Studied {
                     "Calibration is not measured.",
                     "The correlation is taken within levels, which is stricter.",
                 ],
-                baselines: .nothingToTune,
                 units: [
                     "accuracy gain": .gain, "agreement gain": .gain, "decoder agreement": .share,
                     "first exit agreement": .share(ofProblems: 200), "middle exit agreement": .share(ofProblems: 200),
@@ -155,8 +154,9 @@ extension InternalConsistency: Studied {
                     "Draws 1 and 2 gave 'reproduced' by two weaker checks, which hold for nearly any model: that agreement "
                         + "predicts correctness over levels of different difficulty, and that the last layer but one agrees more with "
                         + "the last than the first does.",
-                ], seeds: 4, draw: 2
+                ], seeds: 4, draw: 3
             ).comparing("level 2", with: "level 2 by likelihood"),
+            tuning: .rate("level 2 by likelihood", among: [2e-4, 5e-4, 1e-3]),
             criteria: [
                 .isPositive(
                     "agreement predicts correctness among equally hard problems", "base", on: "agreement correlation within levels",
@@ -176,12 +176,12 @@ extension InternalConsistency: Studied {
                 .isPositive("predicts within level 3", "base", on: "agreement correlation level 3", above: 0.4, weight: .reported),
                 .isNotPositive("raises no accuracy where mostly wrong", "level 2", on: "accuracy gain", weight: .required),
             ]
-        ) { scale in
+        ) { scale, learningRate in
             let (problems, generations) = (scale.pick(200, quick: 6), scale.pick(2, quick: 1))
             let common = ["task": ArithmeticFamily().card.slug, "problems": "\(problems)", "generations": "\(generations)"]
             func arm(_ name: String, level: Int, by signal: Signal) throws -> StudyArm {
                 let settings = Settings().with {
-                    ($0.signal, $0.questions, $0.learningRate) = (signal, scale.pick($0.questions, quick: 8), 5e-4)
+                    ($0.signal, $0.questions, $0.learningRate) = (signal, scale.pick($0.questions, quick: 8), learningRate)
                 }
                 try settings.validate()
                 return StudyArm(

@@ -205,7 +205,7 @@ extension RewardRanker: Studied {
                     "Both rankers learn from equally many pairs. Expert iteration learns from all verified responses, from the base on.",
                     "The verdict is on hard negatives alone. The generator ends far below one that imitates verified answers.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.019)
-            ).comparing("reward-ranker", with: "expert iteration").addingSeeds(upTo: 8),
+            ).comparing("reward-ranker", with: "expert iteration").addingSeeds(upTo: 8).tunedAfterResults(),
             tuning: .rate("expert iteration", among: [2e-4, 5e-4, 1e-3]),
             on: .translation.with { $0.generations = 2 },
             criteria: [

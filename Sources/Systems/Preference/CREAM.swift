@@ -114,7 +114,7 @@ extension CREAM: Studied {
                     "Within a generation the mean agreement is one constant for all pairs: the control of trusting each pair by itself.",
                     "Pilots on translation, countdown and choices found no task on which the model's own reward keeps ranking well.",
                 ], seeds: 5
-            ).comparing("cream", with: "tuned labels", "self-rewarding"),
+            ).comparing("cream", with: "tuned labels", "self-rewarding").tunedAfterResults(),
             tuning: .rate("tuned labels", among: [1e-4, 2e-4, 5e-4, 1e-3]),
             on: .arithmetic.with { ($0.generations, $0.quickGenerations) = (4, 2) },
             criteria: [

@@ -128,7 +128,7 @@ extension EVOLVE: Studied {
                     "The study does not show open-ended answers or a reward model, and the loss on revisions is our reconstruction.",
                     "All arms learn eight pairs a step at one learning rate; DPO has no fine-tuning stage, so it takes fewer steps.",
                 ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.085, isOtherDesign: true)
-            ).comparing("evolve", with: "dpo", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            ).comparing("evolve", with: "dpo", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16).tunedAfterResults(),
             tuning: .rate("dpo", andFor: "new samples"),
             criteria: RevisionArms.criteria(for: "evolve") + [
                 .baselineLearns("dpo", on: "last"),

@@ -90,7 +90,7 @@ extension SRPO: Studied {
                         + "at most 360 pairs.",
                     "All arms learn the same pairs once, eight a step at one learning rate; SRPO's fine-tuning stage is off.",
                 ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.032, isOtherDesign: true)
-            ).comparing("srpo", with: "dpo", "ipo", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            ).comparing("srpo", with: "dpo", "ipo", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16).tunedAfterResults(),
             tuning: .rate("dpo", andFor: "new samples"),
             criteria: RevisionArms.criteria(for: "srpo") + [
                 .baselineLearns("dpo", on: "last"),

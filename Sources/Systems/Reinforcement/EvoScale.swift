@@ -168,7 +168,7 @@ extension EvoScale: Studied {
                     "A draft's score is settled before its revision is drawn, so subtracting it is a baseline: the two rewards differ in "
                         + "their noise and scale, not in the attempts that they favour.",
                 ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.notReproduced, shows: 0.048, isOtherDesign: true)
-            ).comparing("evoscale", with: "score", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            ).comparing("evoscale", with: "score", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16).tunedAfterResults(),
             tuning: .rate("score", andFor: "new samples"),
             criteria: RevisionArms.criteria(for: "evoscale") + [
                 .baselineLearns("score", on: "last"),

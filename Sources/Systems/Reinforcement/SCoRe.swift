@@ -105,7 +105,7 @@ extension SCoRe: Studied {
                     "The base has seen second attempts drawn independently of first ones, so that it can parse the request.",
                     "Δ is not accuracy: a gain between attempts that comes from first attempts which learned less is no gain.",
                 ], draw: 1
-            ).comparing("score", with: "single-stage", "pair-sft", "star", on: "acc_t2"),
+            ).comparing("score", with: "single-stage", "pair-sft", "star", on: "acc_t2").tunedAfterResults(),
             tuning: .rate("pair-sft", "star", among: [1e-4, 2e-4, 5e-4, 1e-3], by: "acc_t2"),
             on: .arithmetic.with { ($0.generations, $0.end, $0.curve) = (1, (200, 4), (200, 4)) }.revising(problems: 400),
             criteria: [

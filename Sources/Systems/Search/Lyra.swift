@@ -63,7 +63,7 @@ struct LyraStudy: StandaloneStudy {
                 "All arms use one model that was taught to answer after an error message. "
                     + "In the study of Self-Debug, such a model did not gain from the message.",
             ], seeds: 4, draw: 1, pilot: StudyPilot(.partly, shows: 0.019)
-        ).comparing("lyra", with: "new samples").tuned(by: Self.tuning).addingSeeds(upTo: 16)
+        ).comparing("lyra", with: "new samples").tuned(by: Self.tuning).addingSeeds(upTo: 16).tunedAfterResults()
     }
 
     var criteria: [StudyCriterion] {

@@ -105,7 +105,7 @@ struct SEAgentStudy: StandaloneStudy {
                     + "two, of three or four in all.",
                 "Left out: rewards for the quality of reasoning, and summaries of trajectories.",
             ], seeds: 4
-        ).comparing("se-agent", with: "independent").tuned(by: Self.tuning)
+        ).comparing("se-agent", with: "independent").tuned(by: Self.tuning).tunedAfterResults()
     }
 
     /// An arm: how many failed trajectories may be shown before an answer, in training and in use.

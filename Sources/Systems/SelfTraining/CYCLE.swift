@@ -167,7 +167,7 @@ extension CYCLE: Studied {
                     "'lead' is the accuracy after two attempts minus that of new samples under the same check, at equal tokens.",
                     "'copied' is the share of greedy second attempts that repeat the first; the other figures are sampled.",
                 ], seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.029, isOtherDesign: true)
-            ).comparing("masked repair", with: "one shot", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            ).comparing("masked repair", with: "one shot", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16).tunedAfterResults(),
             tuning: .rate("one shot", among: [1e-4, 3e-4, 1e-3], andFor: "new samples"),
             criteria: [
                 .baselineLearns("one shot", on: "last"),

@@ -212,7 +212,7 @@ extension PIT: Studied {
                         + "draft that is an ordinary reward.",
                     "The verifier orders at most 300 pairs; a quarter of them test the gap model. There is one revision.",
                 ] + RevisionArms.notes, seeds: 4, draw: 1, pilot: StudyPilot(.undecided, shows: 0.046, isOtherDesign: true)
-            ).comparing("pit", with: "fine-tuned", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16),
+            ).comparing("pit", with: "fine-tuned", orTheir: ["first", "new samples"]).addingSeeds(upTo: 16).tunedAfterResults(),
             tuning: .rate("fine-tuned", andFor: "new samples"),
             criteria: RevisionArms.criteria(for: "pit") + [
                 .baselineLearns("fine-tuned", on: "last"),

@@ -44,8 +44,8 @@ struct BaselineTuning: Sendable {
         if let alternative {
             sentences.append("'\(BaselineComparison.name(of: baseline, for: alternative))' takes the best of them for that figure.")
         }
-        sentences.append(
-            "The other arms are not tuned for themselves: they take the same \(setting.rawValue), or keep one that was fixed beforehand.")
+        let adoption = setting == .rate ? "the same rate, or keep one that was fixed beforehand" : "the same temperature"
+        sentences.append("The other arms are not tuned for themselves: they take \(adoption).")
         return sentences.joined(separator: " ")
     }
 
@@ -109,13 +109,20 @@ extension StudyCard {
         card.tunedBaselines = [TunedBaseline(arm: baseline, baseline: baseline, figure: nil)]
         return card
     }
+
+    /// The card of a study whose tuning was added or changed without a new draw.
+    func tunedAfterResults() -> StudyCard {
+        var card = self
+        card.notes.append("The tuning of the baseline was chosen after results on these sealed problems had been seen.")
+        return card
+    }
 }
 
 extension ComparisonStudy {
-    /// A study whose arms are made for a scale and a learning rate.
+    /// A study whose arms are made for a scale and a value of the tuned setting.
     init(
         _ card: StudyCard, tuning: BaselineTuning, isThesis: Bool = false, criteria: [StudyCriterion],
-        arms: @escaping @Sendable (StudyScale, _ learningRate: Float) throws -> [StudyArm]
+        arms: @escaping @Sendable (StudyScale, _ value: Float) throws -> [StudyArm]
     ) {
         self.init(card.tuned(by: tuning), isThesis: isThesis, criteria: criteria) { try tuning.arms(of: card, $0, from: arms) }
     }
@@ -123,7 +130,7 @@ extension ComparisonStudy {
     /// The same on a track.
     init(
         _ card: StudyCard, tuning: BaselineTuning, on track: StudyTrack, criteria: [StudyCriterion],
-        arms: @escaping @Sendable (StudyTrackArms, _ learningRate: Float) throws -> [StudyArm]
+        arms: @escaping @Sendable (StudyTrackArms, _ value: Float) throws -> [StudyArm]
     ) {
         self.init(card, tuning: tuning, criteria: criteria) { try arms(StudyTrackArms(track: track, scale: $0), $1) }
     }
