@@ -79,7 +79,10 @@ extension CommandLineTests {
                 for command in advice.flatMap({ [$0.command] + $0.recommended.map(\.command) }).compactMap(\.self) {
                     // Quoted text is one argument.
                     let words = command.matches(of: #/'[^']*'|"[^"]*"|\S+/#).dropFirst().map { String($0.output) }
-                    #expect(throws: Never.self, "\(command)") { _ = try AutodidactCommand.parseAsRoot(words) }
+                    #expect(throws: Never.self, "\(command)") {
+                        try CommandLineWords(words).check()
+                        _ = try AutodidactCommand.parseAsRoot(words)
+                    }
                 }
             }
         }

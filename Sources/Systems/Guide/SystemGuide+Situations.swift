@@ -71,7 +71,7 @@ extension SystemGuide {
                 "labels", "to label only the rows that matter", page: "guides/improve", start: "improve rows.csv --ask 400 --time 20m",
                 recommended: ["aspl"],
                 arguments: [
-                    "aspl": "run aspl --task my.jsonl --verifier label --model DIR --time 20m "
+                    "aspl": "run aspl --task my.jsonl --verifier label --model DIR "
                         + "--set recipe.embeddings=sentence-transformers/all-MiniLM-L6-v2"
                 ], note: "aspl won with an encoder, which --ask uses too, and lost without one."),
             Goal(
