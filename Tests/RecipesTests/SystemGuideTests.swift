@@ -69,7 +69,8 @@ struct SystemGuideTests {
         }
         let lead = try #require(RecordedLeads.bySlug["aspl"]).inWords
         let labels = SystemGuide.text(of: try SystemGuide.advice(want: "labels"))
-        #expect(SystemGuide.overview.contains("aspl " + lead) && labels.contains(lead))
+        #expect(SystemGuide.overview.contains("aspl " + lead) && labels.contains(lead) && labels.contains("recipe.embeddings="))
+        #expect(SystemCatalogue.system(named: "aspl")?.standingInWords.contains(lead) == true)
         let loss = RealModelLead(over: "sft", -2.4, (-4.2)...(-0.4), n: 500, seeds: 1)
         #expect(loss.inWords == "lost to sft: −2.4 points [−4.2, −0.4], 500 rows, 1 seed")
     }

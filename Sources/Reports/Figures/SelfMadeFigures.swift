@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// The counts of a run's written problems, and of the errors in the labels and the praise that its models gave themselves.
+/// The counts of a run's written problems and requested labels, and of the errors in the labels and the praise that its models gave themselves.
 struct SelfMadeFigures {
     private let records: [GenerationRecord]
 
@@ -10,11 +10,15 @@ struct SelfMadeFigures {
 
     /// Each figure that the generations have recorded, with its label.
     var facts: [(String, String)] {
-        [written.map { ("written", $0) }, errors(of: .labels).map { ("own labels", $0) }, errors(of: .praise).map { ("praise", $0) }]
-            .compactMap(\.self)
+        let figures = [("written", written), ("asked for", asked), ("own labels", errors(of: .labels)), ("praise", errors(of: .praise))]
+        return figures.compactMap { label, figure in figure.map { (label, $0) } }
     }
 
     private func count(_ metric: String) -> Int { records.reduce(0) { $0 + Int($1.metrics[metric] ?? 0) } }
+
+    private var asked: String? {
+        records.contains { $0.metrics["labels/asked"] != nil } ? counted(count("labels/asked"), "label") : nil
+    }
 
     private var written: String? {
         guard records.contains(where: { $0.metrics["written/drafts"] != nil }) else { return nil }

@@ -209,8 +209,13 @@ private struct MixedBatches {
 
 extension ASPL: StatesOwnUse {
     static var ownUse: OwnUse {
-        let run = "run aspl \(OwnUse.Rows.answers.options) --model DIR"
-        return OwnUse([.init(run, "see how far 100 of your answers go; to label rows yourself, give improve the option --ask")])
+        let settings = "recipe.labels=100 recipe.embeddings=sentence-transformers/all-MiniLM-L6-v2"
+        return OwnUse([
+            .init(
+                "run aspl --task my.jsonl --verifier label --model DIR --set \(settings)",
+                "see how far 100 of your labels go; to label rows yourself, give improve the option --ask"),
+            .init("run aspl \(OwnUse.Rows.answers.options) --model DIR", "on other tasks, the model guesses in place of the encoder"),
+        ])
     }
 }
 

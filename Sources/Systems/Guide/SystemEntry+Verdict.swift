@@ -8,13 +8,13 @@ extension SystemEntry {
     /// The verdict, or the reason why there is none: `baseline`, `survey` or `not run`.
     public var standing: String { verdict?.rawValue ?? (form == .survey ? "survey" : study == nil ? "baseline" : "not run") }
 
-    /// The standing with its meaning, and for a verdict also its finding, its lead and its limits, a line each.
+    /// The standing with its meaning, and for a verdict also its finding, its leads and its limits, a line each.
     public var standingInWords: String {
         let meaning = Self.standings.first { $0.name == standing }.map { ": " + $0.meaning } ?? ""
         guard let recorded = RecordedVerdicts.bySlug[slug] else { return standing + meaning }
         let lines: [String?] = [
             standing + meaning, finding.map { "\($0.rawValue): \($0.meaning)" }, recorded.lead.map { "In its study it \($0)." },
-            StudyVerdict.caveat,
+            RecordedLeads.bySlug[slug].map { "On a real model it \($0.inWords)." }, StudyVerdict.caveat,
         ]
         return lines.compactMap(\.self).joined(separator: "\n")
     }

@@ -70,10 +70,7 @@ extension SystemGuide {
             Goal(
                 "labels", "to label only the rows that matter", page: "guides/improve", start: "improve rows.csv --ask 400 --time 20m",
                 recommended: ["aspl"],
-                arguments: [
-                    "aspl": "run aspl --task my.jsonl --verifier label --model DIR "
-                        + "--set recipe.embeddings=sentence-transformers/all-MiniLM-L6-v2"
-                ], note: "aspl won with an encoder, which --ask uses too, and lost without one."),
+                note: "aspl won with an encoder, and lost without one. --ask asks you; 'run' reads the labels from your file."),
             Goal(
                 "problems", "more problems, written by the model", page: "guides/improve",
                 recommended: ["self-instruct"], others: ["self-code-align", "agent0", "eva", "c2-evo"],
