@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// The counts of a run's written problems and requested labels, and of the errors in the labels and the praise that its models gave themselves.
+/// The counts of a run's written problems and requested labels, and of the errors in its models' own labels and praise.
 struct SelfMadeFigures {
     private let records: [GenerationRecord]
 
