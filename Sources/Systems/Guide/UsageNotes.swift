@@ -334,7 +334,7 @@ package enum UsageNotes {
         them. Labels, SQL and judges are refused. On other tasks the test is the task's rules, or that each written calculation is \
         true.
         """,
-        "self-debug": "In its study it did not beat new samples, and the error message added nothing.",
+        "self-debug": "In its study it lost to new samples, and the error message added nothing.",
         "self-rationalization": """
         The first generation imitates one right judgement of each case: the model's own, a teacher's, or the verifier's message. \
         `--set recipe.seeds.cases=0` skips that.
