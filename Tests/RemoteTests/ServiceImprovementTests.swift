@@ -14,14 +14,14 @@ import Testing
 struct ServiceImprovementTests {
     private static let seedling = URL(fileURLWithPath: #filePath).appendingPathComponent("../../../Models/seedling").standardized
 
-    /// Writes the built-in model's tokenizer with the characters of `BigramTable` as its vocabulary; it drops all others.
-    static func writeTokenizer(to folder: URL) throws {
+    /// Writes the built-in model's tokenizer with these characters as its vocabulary; it drops all others.
+    static func writeTokenizer(to folder: URL, characters: [Character] = BigramTable.characters) throws {
         func object(_ name: String) throws -> [String: Any] {
             try #require(try JSONSerialization.jsonObject(with: Data(contentsOf: seedling.appendingPathComponent(name))) as? [String: Any])
         }
         var (tokenizer, config) = (try object("tokenizer.json"), try object("config.json"))
         var model = try #require(tokenizer["model"] as? [String: Any]), added = try #require(tokenizer["added_tokens"] as? [[String: Any]])
-        let known = BigramTable.characters.map { String($0) } + ["<|endoftext|>"]
+        let known = characters.map { String($0) } + ["<|endoftext|>"]
         model["vocab"] = Dictionary(uniqueKeysWithValues: zip(known, 0...))
         model["merges"] = [String]()
         added[0]["id"] = Int(BigramTable.end)
@@ -76,6 +76,11 @@ struct ServiceImprovementTests {
 
     @Test("a model without a chat template is evaluated with a line break after a job's prompts", arguments: [true, false])
     func lineBreak(isJob: Bool) async throws {
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-\(UUID().uuidString)")
+        try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        // A byte-level tokenizer spells a line break as Ċ.
+        try Self.writeTokenizer(to: folder, characters: BigramTable.characters.dropLast() + ["Ċ"])
         let asked = try await FakeTinkerServer(service: FakeService(), faults: FaultPlan()).serving { url in
             let environment = RunEnvironment()
             let model = try await environment.resolve("tinker+\(url)/\(FakeService.baseModel)")
@@ -83,12 +88,12 @@ struct ServiceImprovementTests {
                 var options = ResolvedModel.Options()
                 options.jobInstruction = isJob ? "" : nil
                 var settings = BackendSettings()
-                settings.tokenizer = Self.seedling.path
+                settings.tokenizer = folder.path
                 let policy = try await MeasuredPolicy(model, options, settings: settings, host: host).policy
-                return policy.decode(try policy.prompt(for: "1 + 1"))
+                return policy.decode(try policy.prompt(for: "12B"))
             }
         }
-        #expect(asked.hasSuffix(isJob ? "1 + 1\n" : "1 + 1"))
+        #expect(asked == (isJob ? "12B\n" : "12B"))
     }
 
     @Test("the plan for a service rests on the user's batch")
