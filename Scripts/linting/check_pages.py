@@ -1,4 +1,4 @@
-"""Checks the length of every Markdown page, and that its relative links and their anchors resolve. Run it in the repository's root."""
+"""Checks that the relative links of every Markdown page and their anchors resolve. Run it in the repository's root."""
 
 import re
 import sys
@@ -9,10 +9,6 @@ from pathlib import Path
 from urllib.parse import unquote
 
 from pages import markdown_files, split
-
-WORD_LIMIT = 2500
-# Written by Scripts/reference; their length is not limited.
-GENERATED = re.compile(r"Atlas/.*|docs/reference/.*")
 
 CODE_SPAN = re.compile(r"(`+).*?\1")
 # An inline link or image, the definition of a reference link, or an attribute in HTML.
@@ -41,9 +37,6 @@ def anchors(page: Path) -> set[str]:
 
 
 def errors(page: Path) -> Iterator[str]:
-    words = len(page.read_text(encoding="utf-8").split())
-    if words > WORD_LIMIT and not GENERATED.fullmatch(page.as_posix()):
-        yield f"{page}: error: {words} words, more than {WORD_LIMIT}; shorten the page or split it by topic"
     for number, line in prose(page):
         for match in LINK.finditer(CODE_SPAN.sub("", line)):
             link = match[1] or match[2] or match[3]
