@@ -1,6 +1,7 @@
 """Compares Autodidact with transformers on the published files of checkpoints, with small random weights in place of theirs.
 
 Configuration, tokenizer and chat template come from the hub or from a folder. Only the sizes in config.json are changed.
+With --own-weights nothing is changed, and answers are longer.
 """
 
 import argparse
@@ -21,7 +22,7 @@ from programs import Answer, Conversation
 CHECKPOINTS = """HuggingFaceTB/SmolLM2-135M-Instruct HuggingFaceTB/SmolLM3-3B Qwen/Qwen2.5-0.5B-Instruct Qwen/Qwen3-0.6B Qwen/Qwen3.5-0.8B
 Qwen/Qwen3.5-9B meta-llama/Llama-2-7b-chat-hf meta-llama/Meta-Llama-3-8B-Instruct meta-llama/Llama-3.2-1B-Instruct
 TinyLlama/TinyLlama-1.1B-Chat-v1.0 mistralai/Mistral-7B-Instruct-v0.2 mistralai/Mistral-7B-Instruct-v0.3 google/gemma-3-270m-it
-google/gemma-3-1b-it allenai/OLMo-2-0425-1B-Instruct openai-community/gpt2 distilbert/distilgpt2""".split()
+google/gemma-3-1b-it allenai/OLMo-2-0425-1B-Instruct ibm-granite/granite-4.0-350m openai-community/gpt2 distilbert/distilgpt2""".split()
 FILES = [
     "config.json",
     "generation_config.json",
@@ -36,6 +37,7 @@ SIZES = {
     "num_hidden_layers": BLOCKS,
     "hidden_size": 64,
     "intermediate_size": 96,
+    "shared_intermediate_size": 96,
     "num_attention_heads": 4,
     "num_key_value_heads": 2,
     "linear_num_key_heads": 2,
@@ -48,8 +50,17 @@ SIZES = {
     "n_embd": 64,
     "n_head": 4,
 }
-TOKENS = 8
+TOKENS, TOKENS_OF_OWN_WEIGHTS = 8, 32
 QUESTIONS = ["What's 12345 + 678?", "  Grüße aus 東京!\n\nनमस्ते 👋🏽", "def f(x):\n\treturn x**2  # I'VE squared it"]
+WEATHER = {"name": "weather", "description": "The weather now.", "parameters": {"type": "object", "properties": {"city": {"type": "string"}}}}
+
+
+def tool_conversations() -> list[Conversation]:
+    """A question that needs a call, and the same after the call's result."""
+    question = {"role": "user", "content": "What is the weather in Lisbon?"}
+    call = {"id": "1", "type": "function", "function": {"name": "weather", "arguments": '{"city": "Lisbon"}'}}
+    later = [{"role": "assistant", "content": "", "tool_calls": [call]}, {"role": "tool", "tool_call_id": "1", "content": "7 °C, rain"}]
+    return [{"messages": messages, "tools": [{"type": "function", "function": WEATHER}]} for messages in ([question], [question, *later])]
 
 
 def conversations(has_template: bool) -> list[Conversation]:
@@ -86,25 +97,26 @@ def make(source: Path, folder: Path) -> None:
 
 
 @mock.patch("transformers.utils.chat_template_utils.datetime", mock.Mock(now=lambda: datetime.date(2024, 7, 26)))
-def encoded(tokenizer: Any, messages: list[dict[str, str]]) -> Any:
+def encoded(tokenizer: Any, conversation: Conversation) -> Any:
     """The prompt in transformers, with the date and the thinking switch of the format `auto`."""
+    messages = conversation["messages"]
     if tokenizer.chat_template is None:
         return tokenizer(messages[0]["content"], return_tensors="pt")
-    options: dict[str, Any] = {"add_generation_prompt": True}
+    options: dict[str, Any] = {"add_generation_prompt": True, "tools": conversation.get("tools")}
     if tokenizer.apply_chat_template(messages, tokenize=False, **options).rstrip().endswith("<think>"):
         options["enable_thinking"] = False
     return tokenizer.apply_chat_template(messages, return_tensors="pt", return_dict=True, **options)
 
 
-def reference(folder: Path, tokenizer: Any, asked: list[Conversation]) -> list[Answer]:
+def reference(folder: Path, tokenizer: Any, asked: list[Conversation], limit: int) -> list[Answer]:
     """The greedy answers of transformers."""
     model = importlib.import_module("transformers").AutoModelForCausalLM.from_pretrained(folder, dtype="float32")
     answers = []
     for conversation in asked:
-        inputs = encoded(tokenizer, conversation["messages"])
+        inputs = encoded(tokenizer, conversation)
         prompt = inputs["input_ids"][0].tolist()
-        said = model.generate(**inputs, do_sample=False, repetition_penalty=1.0, max_new_tokens=TOKENS)[0].tolist()[len(prompt) :]
-        answers.append(Answer(prompt, tokenizer.decode(said, skip_special_tokens=True).strip(), len(said) < TOKENS))
+        said = model.generate(**inputs, do_sample=False, repetition_penalty=1.0, max_new_tokens=limit)[0].tolist()[len(prompt) :]
+        answers.append(Answer(prompt, tokenizer.decode(said, skip_special_tokens=True).strip(), len(said) < limit))
     return answers
 
 
@@ -112,24 +124,31 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("checkpoints", nargs="*", default=CHECKPOINTS, help="names at the hub, or folders (default: those of the manual)")
     parser.add_argument("--program", default=str(Path(__file__).resolve().parents[2] / ".build/release/autodidact"))
+    parser.add_argument("--own-weights", action="store_true", help="download the checkpoints' weights, and compare tool calls too")
     options = parser.parse_args()
+    files = FILES + ["*.safetensors", "*.safetensors.index.json"] if options.own_weights else FILES
+    limit = TOKENS_OF_OWN_WEIGHTS if options.own_weights else TOKENS
     hub = importlib.import_module("huggingface_hub")
     library = importlib.import_module("transformers")
     failed = []
     for name in options.checkpoints:
         try:
-            source = Path(name if Path(name).is_dir() else hub.snapshot_download(name, allow_patterns=FILES))
+            source = Path(name if Path(name).is_dir() else hub.snapshot_download(name, allow_patterns=files))
         except OSError as error:
             print(f"SKIPPED {name} ({str(error).splitlines()[0]})")
             continue
         print(name, flush=True)
         with tempfile.TemporaryDirectory() as work:
-            make(source, Path(work))
+            folder = source if options.own_weights else Path(work)
+            if not options.own_weights:
+                make(source, folder)
             # AutoTokenizer replaces the pipeline in Llama 2's tokenizer.json, and then omits the space after special tokens.
-            tokenizer = library.PreTrainedTokenizerFast.from_pretrained(work)
+            tokenizer = library.PreTrainedTokenizerFast.from_pretrained(folder)
             asked = conversations(has_template=tokenizer.chat_template is not None)
-            ours = programs.ours(options.program, None, work, asked, TOKENS)
-            if not agrees("transformers", ours, reference(Path(work), tokenizer, asked), least=1):
+            if options.own_weights and "<tool_call>" in (tokenizer.chat_template or ""):
+                asked += tool_conversations()
+            ours = programs.ours(options.program, None, str(folder), asked, limit)
+            if not agrees("transformers", ours, reference(folder, tokenizer, asked, limit), least=1):
                 failed.append(name)
     sys.exit(f"error: transformers disagrees on: {', '.join(failed)}" if failed else 0)
 

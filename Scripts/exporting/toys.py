@@ -28,6 +28,17 @@ QWEN35 = {
     "linear_key_head_dim": 32,
     "linear_value_head_dim": 32,
 }
+GRANITE4 = {
+    "layer_types": ["attention", "attention"],
+    "num_local_experts": 0,
+    "position_embedding_type": "rope",
+    "shared_intermediate_size": 96,
+    "mamba_n_heads": 4,
+    "embedding_multiplier": 3.0,
+    "attention_multiplier": 0.1,
+    "residual_multiplier": 0.263,
+    "logits_scaling": 0.5,
+}
 
 
 @dataclass
@@ -51,6 +62,7 @@ TOYS = {
     "gemma3": Toy("gemma3_text", "replace", CHATML, {"head_dim": 32, "sliding_window": 8, "sliding_window_pattern": 2}),
     "smollm3": Toy("smollm3", "digits", CHATML, {"num_hidden_layers": 4}, ["--conversation", "plain"]),
     "olmo2": Toy("olmo2", "dbrx", CHATML, {"tie_word_embeddings": True}),
+    "granite4": Toy("granitemoehybrid", "dbrx", CHATML, GRANITE4),
     "qwen35": Toy("qwen3_5_text", "qwen35", CHATML, QWEN35, ["--conversation", "template-no-think"]),
 }
 

@@ -1,8 +1,8 @@
-"""LoRA adapters: PEFT's on a tiny Qwen3, GPT-2 and Qwen3.5, against Autodidact's, both ways.
+"""LoRA adapters: PEFT's on a tiny Qwen3, GPT-2, Qwen3.5 and Granite 4.0, against Autodidact's, both ways.
 
 usage: adapters.py make OUT | check OUT | fixture FOLDER
 
-make writes OUT/adapters: base, untied, gpt2 and qwen35 (checkpoints), CASE (a PEFT directory each) and CASE.safetensors (tokens, logprobs of every token at
+make writes OUT/adapters: base, untied, gpt2, qwen35 and granite (checkpoints), CASE (a PEFT directory each) and CASE.safetensors (tokens, logprobs of every token at
 every position, gradients of the mean loss). check holds against PEFT what Autodidact wrote under OUT/adapters/saved: CASE (a PEFT
 directory) with CASE.safetensors (its logprobs), and merged (a checkpoint) with merged.safetensors. fixture writes the small files that
 are committed.
@@ -18,6 +18,9 @@ import torch
 from peft import LoraConfig, PeftModel, get_peft_model
 from safetensors.torch import load_file, save_file
 from transformers import GPT2Config, GPT2LMHeadModel, Qwen3_5ForCausalLM, Qwen3_5TextConfig, Qwen3Config, Qwen3ForCausalLM
+from transformers import GraniteMoeHybridConfig, GraniteMoeHybridForCausalLM
+
+from models import GRANITE4
 
 VOCABULARY = 32
 TOLERANCE = 1e-3
@@ -31,11 +34,13 @@ CASES = {
     "gpt2-projections": dict(r=2, lora_alpha=6, target_modules=["c_attn", "c_proj"], fan_in_fan_out=True),
     "qwen35-all": dict(r=4, lora_alpha=6, target_modules="all-linear"),
     "qwen35-usual": dict(r=2, lora_alpha=6, target_modules=["q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj"]),
+    "granite-all": dict(r=4, lora_alpha=6, target_modules="all-linear"),
+    "granite-feed-forward": dict(r=2, lora_alpha=6, target_modules=["input_linear", "output_linear"]),
 }
 
 
-def base(name: str = "") -> Qwen3ForCausalLM | GPT2LMHeadModel | Qwen3_5ForCausalLM:
-    """The model that a case adapts: with a head of its own, a GPT-2 or a Qwen3.5, where the case's name says so."""
+def base(name: str = "") -> Qwen3ForCausalLM | GPT2LMHeadModel | Qwen3_5ForCausalLM | GraniteMoeHybridForCausalLM:
+    """The model that a case adapts: with a head of its own, a GPT-2, a Qwen3.5 or a Granite, where the case's name says so."""
     torch.manual_seed(1)
     if name.startswith("gpt2"):
         return randomised(GPT2LMHeadModel(GPT2Config(
@@ -44,6 +49,9 @@ def base(name: str = "") -> Qwen3ForCausalLM | GPT2LMHeadModel | Qwen3_5ForCausa
         return randomised(Qwen3_5ForCausalLM(Qwen3_5TextConfig(
             vocab_size=VOCABULARY, hidden_size=16, intermediate_size=24, num_hidden_layers=4, num_attention_heads=4, num_key_value_heads=2,
             head_dim=8, linear_num_key_heads=2, linear_num_value_heads=4, linear_key_head_dim=8, linear_value_head_dim=8)))
+    if name.startswith("granite"):
+        return randomised(GraniteMoeHybridForCausalLM(GraniteMoeHybridConfig(
+            vocab_size=VOCABULARY, hidden_size=16, num_hidden_layers=2, num_attention_heads=4, num_key_value_heads=2, **GRANITE4)))
     config = Qwen3Config(
         vocab_size=VOCABULARY, hidden_size=16, intermediate_size=24, num_hidden_layers=2, num_attention_heads=4,
         num_key_value_heads=2, head_dim=8, max_position_embeddings=64, tie_word_embeddings=not name.startswith("untied"), bos_token_id=None,
@@ -102,7 +110,7 @@ def make_case(folder: Path, name: str) -> None:
 def make(folder: Path, cases) -> None:
     folder.mkdir(parents=True, exist_ok=True)
     base().save_pretrained(folder / "base")
-    for kind in ("untied", "gpt2", "qwen35"):
+    for kind in ("untied", "gpt2", "qwen35", "granite"):
         if any(name.startswith(kind) for name in cases):
             base(kind).save_pretrained(folder / kind)
     for name in cases:

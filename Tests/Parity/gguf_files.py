@@ -22,6 +22,7 @@ from tokenizers import models as tokenizer_models
 from transformers import (
     Gemma3TextConfig,
     GPT2Config,
+    GraniteConfig,
     LlamaConfig,
     Olmo2Config,
     Qwen2Config,
@@ -46,6 +47,7 @@ ARCHITECTURES = {
     "smollm3": (SmolLM3Config, dict(num_hidden_layers=5), "Q4_1"),
     "olmo2": (Olmo2Config, dict(), "Q4_0"),
     "qwen35": (Qwen3_5TextConfig, models.QWEN35, "Q8_0"),
+    "granite": (GraniteConfig, models.GRANITE, "F16"),
 }
 
 
@@ -145,6 +147,11 @@ def write_model(folder, name, seed):
     if name in ("qwen3", "gemma3", "qwen35"):
         writer.add_key_length(config.head_dim)
         writer.add_value_length(config.head_dim)
+    if name == "granite":
+        writer.add_embedding_scale(config.embedding_multiplier)
+        writer.add_attention_scale(config.attention_multiplier)
+        writer.add_residual_scale(config.residual_multiplier)
+        writer.add_logit_scale(config.logits_scaling)
     if name == "gemma3":
         writer.add_sliding_window(config.sliding_window)
     if name == "qwen35":
@@ -177,7 +184,7 @@ def write_model(folder, name, seed):
         for path, parameter in model.named_parameters():
             value = parameter.t() if path in stacked else parameter.data
             heads = dict(q_proj=config.num_attention_heads, k_proj=getattr(config, "num_key_value_heads", 0)).get(path.split(".")[-2])
-            turns = heads and name in ("llama", "smollm3")
+            turns = heads and name in ("llama", "smollm3", "granite")
             stored = interleaved(value, heads) if turns else value
             if models.is_gain_minus_one(config, path):
                 stored = stored + 1

@@ -17,6 +17,8 @@ from transformers import (
     AutoModelForCausalLM,
     Gemma3TextConfig,
     GPT2Config,
+    GraniteConfig,
+    GraniteMoeHybridConfig,
     LlamaConfig,
     MistralConfig,
     Olmo2Config,
@@ -38,6 +40,9 @@ LLAMA3 = dict(rope_type="llama3", rope_theta=500000.0, factor=8.0, low_freq_fact
               original_max_position_embeddings=64)
 QWEN35 = dict(num_hidden_layers=5, head_dim=32, linear_num_key_heads=2, linear_num_value_heads=6, linear_key_head_dim=16,
               linear_value_head_dim=16)
+GRANITE = dict(embedding_multiplier=3.0, attention_multiplier=0.1, residual_multiplier=0.263, logits_scaling=0.7, rms_norm_eps=1e-2)
+GRANITE4 = dict(GRANITE, layer_types=["attention"] * 2, num_local_experts=0, num_experts_per_tok=0, position_embedding_type="rope",
+                shared_intermediate_size=80, mamba_n_heads=4, tie_word_embeddings=True)
 
 # Name: configuration class, what differs from SIZES, and how the checkpoint is stored.
 CASES = {
@@ -69,6 +74,8 @@ CASES = {
     "qwen3.5-images": (
         Qwen3_5TextConfig, dict(QWEN35, num_hidden_layers=4, linear_num_value_heads=2, tie_word_embeddings=True),
         dict(dtype=torch.bfloat16, sees_images=True)),
+    "granite": (GraniteConfig, dict(GRANITE, attention_bias=True, mlp_bias=True), {}),
+    "granite4": (GraniteMoeHybridConfig, GRANITE4, dict(dtype=torch.bfloat16)),
     "sharded": (Qwen3Config, dict(head_dim=16, tie_word_embeddings=True), dict(shard="60KB", old_form=True)),
 }
 
@@ -88,6 +95,7 @@ FIXTURES = {
         dict(TINY, head_dim=16, layer_types=["linear_attention", "full_attention"], linear_num_key_heads=2, linear_num_value_heads=4,
              linear_key_head_dim=8, linear_value_head_dim=8),
         dict(dtype=torch.bfloat16)),
+    "granite4": (GraniteMoeHybridConfig, dict(GRANITE4, **TINY, shared_intermediate_size=32), dict(dtype=torch.bfloat16)),
 }
 
 

@@ -23,7 +23,7 @@ struct AdapterCase {
     /// Reads a case that `adapters.py` wrote.
     init(_ name: String, in folder: URL) throws {
         self.name = name
-        transformer = try Self.base(in: folder, named: ["untied", "gpt2", "qwen35"].first(where: name.hasPrefix) ?? "base")
+        transformer = try Self.base(in: folder, named: ["untied", "gpt2", "qwen35", "granite"].first(where: name.hasPrefix) ?? "base")
         adapter = try LowRankAdapter(directory: folder.appendingPathComponent(name), of: transformer)
         let file = try SafetensorsFile(folder.appendingPathComponent("\(name).safetensors"))
         var tokens = try file.floats("tokens").map { Int32($0) }[...]

@@ -21,7 +21,7 @@ struct AdapterParityTests {
         "agree on fresh adapters' logprobs and gradients", .enabled(if: isAskedFor, "Scripts/parity makes the files"),
         arguments: [
             "r4-all", "r8-query-value", "r8-all-stabilised", "r4-feed-forward", "untied-head", "gpt2-all", "gpt2-projections", "qwen35-all",
-            "qwen35-usual",
+            "qwen35-usual", "granite-all", "granite-feed-forward",
         ])
     func fresh(name: String) throws {
         let folder = try #require(Parity.folder(of: "adapters"))

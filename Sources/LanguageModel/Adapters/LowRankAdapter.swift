@@ -229,6 +229,7 @@ public struct AdapterConfiguration: Hashable, Sendable {
 /// A linear layer that can carry an adapter, by its name in most checkpoints: those of every decoder block, and the head.
 ///
 /// GPT-2's layers go by the same names: `o_proj` is its `attn.c_proj`, `up_proj` its `c_fc`, `down_proj` its `mlp.c_proj`.
+/// In Granite 4.0, `down_proj` is `output_linear`.
 public enum AdapterTarget: String, Hashable, Sendable, CaseIterable {
     /// Queries.
     case query = "q_proj"
@@ -248,6 +249,8 @@ public enum AdapterTarget: String, Hashable, Sendable, CaseIterable {
     case head = "lm_head"
     /// Queries, keys and values if they are one layer, as in GPT-2.
     case queryKeyValue = "c_attn"
+    /// The gate and up projections if they are one layer, as in Granite 4.0.
+    case gateUp = "input_linear"
     /// Queries, keys and values of linear attention, as in Qwen3.5.
     case linearQueryKeyValue = "in_proj_qkv"
     /// The gates of its output.
@@ -285,6 +288,7 @@ extension Architecture {
         case .queryKeyValue: (queryWidth + 2 * keyWidth, width)
         case .attentionOutput: (width, queryWidth)
         case .gate, .up: (feedForward, width)
+        case .gateUp: (2 * feedForward, width)
         case .down: (width, feedForward)
         case .head: (vocabulary, width)
         case .linearQueryKeyValue: (linearAttention?.channels ?? 0, width)

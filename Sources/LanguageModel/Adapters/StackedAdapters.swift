@@ -86,7 +86,7 @@ extension AdapterConfiguration {
         do { text = try ModelFile.text(at: file) } catch { throw .unreadable(file: file.path, reason: error.reason) }
         let peft = try PEFTConfiguration([UInt8](text), file: file.path, merging: AdapterMerging(folder: directory.path))
         let factors = try LowRankAdapter.factors(in: directory)
-        let targets = [CheckpointStyle.llama, .gpt2].flatMap { style in
+        let targets = [CheckpointStyle.llama, .gpt2, .granite].flatMap { style in
             ((style.blockLayers.all + BlockLayers.linear.all).joined() + [.head]).filter { target in
                 factors.tensorNames.contains { $0.hasSuffix("." + style.name(of: target) + LowRankAdapter.first) }
             }

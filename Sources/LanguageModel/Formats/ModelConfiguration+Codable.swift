@@ -59,6 +59,15 @@ extension ModelConfiguration: Codable {
         case linearKeyWidth = "linear_key_head_dim"
         case linearValueWidth = "linear_value_head_dim"
         case linearTaps = "linear_conv_kernel_dim"
+        case embeddingMultiplier = "embedding_multiplier"
+        case attentionMultiplier = "attention_multiplier"
+        case residualMultiplier = "residual_multiplier"
+        case logitsScaling = "logits_scaling"
+        case sharedIntermediateSize = "shared_intermediate_size"
+        case experts = "num_local_experts"
+        case expertsPerToken = "num_experts_per_tok"
+        case positionEmbeddingType = "position_embedding_type"
+        case mambaHeads = "mamba_n_heads"
     }
 
     /// Reads the fields that matter, with the defaults of the family's configuration class in transformers; fields that change nothing
@@ -81,7 +90,7 @@ extension ModelConfiguration: Codable {
             keyValueHeads = attentionHeads
             headDimension = try Self.headDimension(hiddenSize: hiddenSize, heads: attentionHeads, family: family, file: fields.file)
         } else {
-            intermediateSize = try fields.required(.intermediateSize)
+            intermediateSize = try fields.required(family.field(.intermediateSize))
             let silentHeads = fields.contains(.keyValueHeads) ? nil : family.keyValueHeads
             keyValueHeads = try fields.optional(.keyValueHeads) ?? silentHeads ?? attentionHeads
             headDimension =
@@ -94,6 +103,7 @@ extension ModelConfiguration: Codable {
         (ropeTheta, ropeScaling, slidingRopeTheta) = (rotations.theta, rotations.scaling, rotations.slidingTheta)
         rotatedWidth = Self.rotatedWidth(of: headDimension, share: rotations.share)
         linearAttention = try Self.linearAttention(fields, family: family)
+        multipliers = try Self.multipliers(fields, family: family)
         blockKinds = try Self.blockKinds(fields, family: family, layers: layers)
         slidingWindow = family.slidingWindow == nil ? nil : try fields.optional(.slidingWindow) ?? family.slidingWindow
         queryScalar = family.queryScalar == nil ? nil : try fields.optional(.queryScalar) ?? family.queryScalar
@@ -129,6 +139,7 @@ extension ModelConfiguration: Codable {
             try container.encode(0.0, forKey: .attentionDropout)
         }
         try encodeBlockKinds(to: &container)
+        try encodeGranite(to: &container)
         try container.encodeIfPresent(queryScalar, forKey: .queryScalar)
         if let linearAttention {
             for (key, size) in Self.linearSizes { try container.encode(linearAttention[keyPath: size], forKey: key) }

@@ -44,6 +44,8 @@ public struct ModelConfiguration: Hashable, Sendable {
     var rotatedWidth: Int
     /// The sizes of linear attention; nil if the family has none.
     var linearAttention: LinearAttention?
+    /// Granite's constants; nil if the family has none.
+    var multipliers: Multipliers?
     /// The longest sequence that the model is meant for, in tokens.
     public let maxPositions: Int
     /// Whether the output projection is the embedding table.
@@ -103,6 +105,7 @@ public struct ModelConfiguration: Hashable, Sendable {
         self.queryScalar = queryScalar ?? family.queryScalar
         rotatedWidth = max(2, Self.rotatedWidth(of: headDimension, share: family.rotatedShare ?? 1) / 2 * 2)
         linearAttention = family.linearAttention
+        multipliers = family.multipliers
         self.maxPositions = maxPositions
         self.tiesWordEmbeddings = tiesWordEmbeddings
         self.attentionBias = attentionBias
@@ -184,6 +187,7 @@ extension ModelConfiguration {
             try check(isSilent, .ropeTheta, ropeTheta, "\(family.ropeTheta), unscaled, for \(modelType), which has no rotary embeddings")
         }
         try checkBlocks(file: file)
+        try checkMultipliers(file: file)
         try check(!attentionBias || family.mayBiasAttention, .attentionBias, "true", "false for \(modelType)")
         try check(!feedForwardBias || family.mayBiasFeedForward, .feedForwardBias, "true", "false for \(modelType)")
         let vocabulary = 0..<Int32(vocabularySize)
@@ -242,6 +246,7 @@ extension ModelConfiguration {
         if family.gatesAttention, try fields.optional(.gatesAttention) == false {
             throw fields.refuse(.gatesAttention, found: "false", supported: "true")
         }
+        if family == .granite4 { try refuseHybrid(fields) }
         try refuseWindow(fields, family: family)
         if family == .gpt2 { try refuseScores(fields) }
         for key in [Key.finalSoftCap, .attentionSoftCap] {
@@ -290,7 +295,7 @@ extension ModelConfiguration {
                     .slidingWindow, found: "a missing field, which means a window of \(silent) to transformers,", supported: "null")
             }
         }
-        guard family.linearAttention == nil else { return }
+        guard family.linearAttention == nil, family != .granite4 else { return }
         let layerTypes: [String] = try fields.optional(.layerTypes) ?? []
         if let other = layerTypes.first(where: { $0 != "full_attention" }) {
             throw fields.refuse(.layerTypes, found: other, supported: "full_attention")

@@ -23,6 +23,8 @@ struct ModelFamily: Hashable, Sendable {
     var rotatedShare: Double?
     /// The sizes of linear attention; nil if it has none.
     var linearAttention: LinearAttention?
+    /// The defaults of Granite's constants; nil if it has none.
+    var multipliers: Multipliers?
     /// How checkpoints name and store the arrays.
     var checkpointStyle = CheckpointStyle.llama
     /// Biases that its models always have.
@@ -95,7 +97,7 @@ struct ModelFamily: Hashable, Sendable {
     }
 
     /// The families that can be read, with the defaults of their configuration classes in transformers.
-    static let all = [qwen3, qwen2, llama, mistral, gpt2, gemma3, smolLM3, olmo2, qwen35]
+    static let all = [qwen3, qwen2, llama, mistral, gpt2, gemma3, smolLM3, olmo2, qwen35, granite, granite4]
 
     /// The `model_type` of Qwen3.5 as it is published, which also sees images and has the fields of its decoder in `text_config`.
     static let qwen35WithImages = "qwen3_5"
@@ -148,4 +150,13 @@ struct ModelFamily: Hashable, Sendable {
     static let olmo2 = ModelFamily(
         modelType: "olmo2", className: "Olmo2ForCausalLM", normalizesRows: true, normPlacement: .after, mayBiasAttention: true,
         maxPositions: 2048, normEpsilon: 1e-5, eosTokenIDs: [50_279], padTokenID: 1)
+    /// Granite 3, dense, and every dense Granite that is read from a GGUF file.
+    static let granite = ModelFamily(
+        modelType: "granite", className: "GraniteForCausalLM", multipliers: Multipliers(), mayBiasAttention: true,
+        mayBiasFeedForward: true, maxPositions: 2048, bosTokenID: 1, eosTokenIDs: [2])
+    /// Granite 4.0, dense: neither Mamba blocks nor experts, in spite of its `model_type`.
+    static let granite4 = ModelFamily(
+        modelType: "granitemoehybrid", className: "GraniteMoeHybridForCausalLM", multipliers: Multipliers(), checkpointStyle: .granite,
+        mayBiasAttention: true, maxPositions: 2048, bosTokenID: 1, eosTokenIDs: [2],
+        fieldNames: [.intermediateSize: .sharedIntermediateSize])
 }

@@ -4,8 +4,10 @@ import Tensors
 /// One array of a model as a GGUF file holds it: its name and shape there, the order of its rows and columns, and its numbers.
 struct GGUFArray {
     let specification: ParameterSpecification
-    let name: String
+    private(set) var name: String
     private let numbers: Numbers
+    /// The rows of our array that it has; nil for all.
+    private var part: Range<Int>?
     /// Our row for each row of the file; nil if they agree.
     private var row: ((Int) -> Int)?
     /// The same for columns.
@@ -40,8 +42,22 @@ struct GGUFArray {
         }
     }
 
+    /// The arrays that are written for it: llama.cpp holds gate and up projections apart, even if the checkpoint has them in one.
+    var written: [GGUFArray] {
+        guard name.contains(Self.gateUp) else { return [self] }
+        let half = specification.shape[0] / 2
+        return [("ffn_gate", 0..<half), ("ffn_up", half..<2 * half)].map { base, rows in
+            var array = self
+            array.name = name.replacing(Self.gateUp, with: base)
+            array.part = rows
+            return array
+        }
+    }
+
+    private static let gateUp = "ffn_gate_up"
+
     /// Its shape in the file, where a convolution has no axis for its one input.
-    var shape: [Int] { specification.shape.count == 3 ? [specification.shape[0], columns] : specification.shape }
+    var shape: [Int] { specification.shape.count == 1 ? specification.shape : [part?.count ?? specification.shape[0], columns] }
 
     /// Whether llama.cpp can unpack it: it uses learned positions and convolutions as they are.
     var isPackable: Bool { specification.shape.count == 2 && name != "position_embd.weight" }
@@ -51,7 +67,8 @@ struct GGUFArray {
     /// Some rows of the file.
     func rows(_ range: Range<Int>, of parameters: Parameters) -> [Float] {
         func ours(_ rows: Range<Int>) -> [Float] {
-            parameters.values(of: specification.name, in: rows.lowerBound * columns..<rows.upperBound * columns)
+            let first = (part?.lowerBound ?? 0) + rows.lowerBound
+            return parameters.values(of: specification.name, in: first * columns..<(first + rows.count) * columns)
         }
         var floats = row.map { row in range.flatMap { ours(row($0)..<row($0) + 1) } } ?? ours(range)
         if let order = column.map((0..<columns).map) {
@@ -109,7 +126,7 @@ struct GGUFArray {
         let layers: [AdapterTarget: String] = [
             .query: "attn_q", .key: "attn_k", .value: "attn_v", .queryKeyValue: "attn_qkv", .attentionOutput: "attn_output",
             .gate: "ffn_gate", .up: "ffn_up", .down: "ffn_down", .linearQueryKeyValue: "attn_qkv", .linearGate: "attn_gate",
-            .linearRate: "ssm_beta", .linearStep: "ssm_alpha", .linearOutput: "ssm_out",
+            .linearRate: "ssm_beta", .linearStep: "ssm_alpha", .linearOutput: "ssm_out", .gateUp: gateUp,
         ]
         let places = [
             (norms.beforeAttention, "attn_norm"), (norms.afterAttention, "post_attention_norm"),

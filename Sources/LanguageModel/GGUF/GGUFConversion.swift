@@ -12,7 +12,7 @@ package struct GGUFConversion: Sendable {
     private let sizes: [(key: String, value: GGUFValue)]
 
     package init(_ model: ModelMetadata) throws(GGUFWritingError) {
-        let family = model.configuration.family == .mistral ? .llama : model.configuration.family
+        let family = [.mistral: .llama, .granite4: .granite][model.configuration.family] ?? model.configuration.family
         guard let architecture = GGUFFile.families.first(where: { $0.value == family })?.key else {
             throw .unsupported("llama.cpp has no architecture for \(family.modelType)")
         }
@@ -59,7 +59,7 @@ package struct GGUFConversion: Sendable {
         func require(_ holds: Bool, _ feature: String) throws(GGUFWritingError) {
             if !holds { throw .unsupported("llama.cpp's \(architecture) has no \(feature)") }
         }
-        if architecture != "llama" {
+        if !["llama", "granite"].contains(architecture) {
             try require(!c.attentionBias, "attention_bias")
             try require(!c.feedForwardBias, "mlp_bias")
             if case .llama3 = c.ropeScaling { try require(false, "rope_scaling of type llama3") }
@@ -104,6 +104,7 @@ package struct GGUFConversion: Sendable {
             }
             return period
         }
+        if let multipliers = c.multipliers { fields += Multipliers.fields.map { ($0.ggufName, .number(multipliers[keyPath: $0.value])) } }
         if let linear = c.linearAttention {
             // The rotated pairs take turns at the three axes of an image, which in a text all count its positions.
             let pairs = c.rotatedWidth / 2
@@ -127,7 +128,7 @@ package struct GGUFConversion: Sendable {
 
     private func tensors(of transformer: Transformer, precision: GGUFPrecision) -> [GGUFWriter.Tensor] {
         let (a, c) = (transformer.architecture, model.configuration)
-        var tensors = GGUFArray.all(of: a, as: architecture).map { array in
+        var tensors = GGUFArray.all(of: a, as: architecture).flatMap(\.written).map { array in
             // A block cannot span two rows.
             let isPacked = array.isPackable && array.shape[1] % precision.format.block.numbers == 0
             return GGUFWriter.Tensor(name: array.name, shape: array.shape, format: isPacked ? precision.format : .f32) {

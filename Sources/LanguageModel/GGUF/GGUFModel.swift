@@ -8,11 +8,11 @@ extension GGUFFile {
     /// The families by their names in `general.architecture`.
     static let families: [String: ModelFamily] = [
         "llama": .llama, "qwen2": .qwen2, "qwen3": .qwen3, "gpt2": .gpt2, "gemma3": .gemma3, "smollm3": .smolLM3, "olmo2": .olmo2,
-        "qwen35": .qwen35,
+        "qwen35": .qwen35, "granite": .granite,
     ]
 
     /// The architectures whose files have the two rows of each rotated pair of a query or key head next to each other.
-    static let interleaving = ["llama", "smollm3"]
+    static let interleaving = ["llama", "smollm3", "granite"]
 
     /// Our own field with the four parameters from which the tensor `rope_freqs` was computed.
     static let llama3Scaling = "rope.scaling.llama3_parameters"
@@ -103,8 +103,9 @@ extension GGUFFile {
                     keyHeads: try required("ssm.group_count"), valueHeads: heads, keyHeadWidth: try required("ssm.state_size"),
                     valueHeadWidth: try required("ssm.inner_size") / heads, taps: try required("ssm.conv_kernel"))
                 configuration.rotatedWidth = try size("rope.dimension_count") ?? headWidth
-                try configuration.validate(file: name)
             }
+            if family.multipliers != nil { configuration.multipliers = try multipliers(architecture, headWidth: headWidth) }
+            try configuration.validate(file: name)
             return configuration
         } catch let error as GGUFError {
             throw error
@@ -115,6 +116,15 @@ extension GGUFFile {
         }
     }
 
+    /// Granite's constants; as in llama.cpp, one that is missing or 0 is not applied.
+    private func multipliers(_ architecture: String, headWidth: Int) throws(GGUFError) -> Multipliers {
+        var multipliers = Multipliers(attention: 1 / Double(headWidth).squareRoot())
+        for field in Multipliers.fields {
+            if let value = try number("\(architecture).\(field.ggufName)"), value != 0 { multipliers[keyPath: field.value] = value }
+        }
+        return multipliers
+    }
+
     /// Refuses fields that change a model's numbers in llama.cpp and that this engine does not have.
     private func refuseUnsupported(_ architecture: String) throws(GGUFError) {
         var neutral = [("attn_logit_softcapping", 0.0), ("final_logit_softcapping", 0), ("rope.scaling.attn_factor", 1)]
@@ -123,6 +133,10 @@ extension GGUFFile {
         for (field, usual) in neutral {
             guard let value = try number("\(architecture).\(field)"), value != usual else { continue }
             throw .unsupported(file: name, field: "\(architecture).\(field)", found: "\(value)", supported: "\(Int(usual))")
+        }
+        // Granite's switch for rotary embeddings.
+        if architecture == "granite", try flag("granite.rope.scaling.finetuned") == false {
+            throw .unsupported(file: name, field: "granite.rope.scaling.finetuned", found: "false", supported: "true")
         }
         if try flag("\(architecture).attention.causal") == false {
             throw .unsupported(file: name, field: "\(architecture).attention.causal", found: "false", supported: "true")

@@ -190,6 +190,7 @@ extension Architecture {
         if configuration.rotatedWidth < headWidth { rotatedWidth = configuration.rotatedWidth }
         if family.scalesEmbeddings { embeddingScale = Float(configuration.hiddenSize).squareRoot() }
         if let scalar = configuration.queryScalar { queryScale = Float((Double(headWidth) / scalar).squareRoot()) }
+        if let multipliers = configuration.multipliers { apply(multipliers) }
         let rotation = Rotation(theta: configuration.ropeTheta, scaling: configuration.ropeScaling)
         blockAttention = configuration.blockKinds.map { kind in
             switch kind {

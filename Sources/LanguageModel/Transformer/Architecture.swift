@@ -47,6 +47,8 @@ public struct Architecture: Sendable, Hashable {
     public var embeddingScale: Float = 1
     /// The factor of queries, beyond the 1/√D of all scores.
     public var queryScale: Float = 1
+    /// The factor of the hidden states from which the head reads logits.
+    package var logitScale: Float = 1
     /// How each block attends, if blocks differ; else empty.
     public var blockAttention: [BlockAttention] = []
     /// How checkpoints name and store the arrays.

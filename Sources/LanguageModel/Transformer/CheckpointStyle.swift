@@ -4,6 +4,8 @@ public enum CheckpointStyle: Sendable, Hashable {
     case llama
     /// GPT-2's: queries, keys and values are one layer, and the matrices of blocks are stored as [inputs, outputs].
     case gpt2
+    /// Granite 4.0's: Llama's, except that the gate and up projections are one layer.
+    case granite
 
     /// The prefix of all names but the head's; checkpoints without a head may omit it.
     var prefix: String { self == .gpt2 ? "transformer." : "model." }
@@ -30,9 +32,9 @@ public enum CheckpointStyle: Sendable, Hashable {
     func norms(_ placement: Architecture.NormPlacement) -> BlockNorms<String> {
         switch (self, placement) {
         case (.gpt2, _): BlockNorms(beforeAttention: "ln_1", beforeFeedForward: "ln_2")
-        case (.llama, .before): BlockNorms(beforeAttention: "input_layernorm", beforeFeedForward: "post_attention_layernorm")
-        case (.llama, .after): BlockNorms(afterAttention: "post_attention_layernorm", afterFeedForward: "post_feedforward_layernorm")
-        case (.llama, .around):
+        case (_, .before): BlockNorms(beforeAttention: "input_layernorm", beforeFeedForward: "post_attention_layernorm")
+        case (_, .after): BlockNorms(afterAttention: "post_attention_layernorm", afterFeedForward: "post_feedforward_layernorm")
+        case (_, .around):
             BlockNorms(
                 beforeAttention: "input_layernorm", afterAttention: "post_attention_layernorm",
                 beforeFeedForward: "pre_feedforward_layernorm", afterFeedForward: "post_feedforward_layernorm")
@@ -41,9 +43,11 @@ public enum CheckpointStyle: Sendable, Hashable {
 
     /// The linear layers of a block whose weights lie in one matrix each, in the order of its rows.
     var blockLayers: BlockLayers {
-        self == .gpt2
-            ? BlockLayers(queryKeyValue: [.queryKeyValue], gateUp: [.up])
-            : BlockLayers(queryKeyValue: [.query, .key, .value], gateUp: [.gate, .up])
+        switch self {
+        case .llama: BlockLayers(queryKeyValue: [.query, .key, .value], gateUp: [.gate, .up])
+        case .gpt2: BlockLayers(queryKeyValue: [.queryKeyValue], gateUp: [.up])
+        case .granite: BlockLayers(queryKeyValue: [.query, .key, .value], gateUp: [.gateUp])
+        }
     }
 
     /// A linear layer within its block, or the head.
@@ -53,6 +57,8 @@ public enum CheckpointStyle: Sendable, Hashable {
         case (.gpt2, .attentionOutput): "attn.c_proj"
         case (.gpt2, .up): "mlp.c_fc"
         case (.gpt2, .down): "mlp.c_proj"
+        case (.granite, .down): "shared_mlp.output_linear"
+        case (_, .gateUp): "shared_mlp.input_linear"
         case (_, .queryKeyValue): "attn.c_attn"
         case (_, .query), (_, .key), (_, .value), (_, .attentionOutput): "self_attn.\(layer.rawValue)"
         case (_, .gate), (_, .up), (_, .down): "mlp.\(layer.rawValue)"
@@ -62,7 +68,9 @@ public enum CheckpointStyle: Sendable, Hashable {
     }
 
     /// The end of a layer's path that identifies its kind, by which PEFT finds it.
-    func shortName(of layer: AdapterTarget) -> String { self == .gpt2 ? name(of: layer) : layer.rawValue }
+    func shortName(of layer: AdapterTarget) -> String {
+        self == .gpt2 ? name(of: layer) : String(name(of: layer).trimmingPrefix(/.*\./))
+    }
 
     /// Whether a checkpoint stores the columns of a matrix as rows.
     func isTransposed(_ name: String, shape: [Int]) -> Bool { self == .gpt2 && shape.count == 2 && name.hasPrefix(prefix + "h.") }
@@ -71,7 +79,7 @@ public enum CheckpointStyle: Sendable, Hashable {
     /// checkpoints, GPT-2's masks.
     func isDerived(_ name: String) -> Bool {
         switch self {
-        case .llama: name.hasSuffix(".rotary_emb.inv_freq")
+        case .llama, .granite: name.hasSuffix(".rotary_emb.inv_freq")
         case .gpt2: name.hasSuffix(".attn.bias") || name.hasSuffix(".attn.masked_bias")
         }
     }

@@ -130,7 +130,8 @@ public final class Transformer: Sendable {
                 x_TC = blocks.count - layer > keptBlocks ? tape.checkpoint(x_TC, block) : block(x_TC)
             }
         }
-        return normalized(tape, x_TC, finalNorm)
+        let h_TC = normalized(tape, x_TC, finalNorm)
+        return architecture.logitScale == 1 ? h_TC : tape.scale(h_TC, by: architecture.logitScale)
     }
 
     /// The residual stream after one block, at `rows` or at all rows.

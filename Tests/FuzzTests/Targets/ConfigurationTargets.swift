@@ -60,7 +60,7 @@ let configurationTargets = [
 let configurationWords =
     ModelConfiguration.Key.allCases.map(\.rawValue) + RopeParameters.Key.allCases.map(\.rawValue) + [
         "qwen3", "qwen2", "llama", "mistral", "gpt2", "gemma3_text", "smollm3", "olmo2", "qwen3_5", "qwen3_5_text", "text_config",
-        "sliding_attention", "gelu_new", "default",
+        "granite", "granitemoehybrid", "attention", "rope", "sliding_attention", "gelu_new", "default",
         "linear", "llama3", "yarn", "silu", "bfloat16", "float32", "full_attention",
         "top_k",
         "top_p", "do_sample", "temperature",

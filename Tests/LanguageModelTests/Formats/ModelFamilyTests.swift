@@ -51,6 +51,34 @@ struct ModelFamilyTests {
         #expect(smolLM3.eosTokenIDs == [128_001] && gemma3.eosTokenIDs == [1] && olmo2.eosTokenIDs == [50_279])
     }
 
+    /// The fields of granite-4.0-350m that other families lack.
+    private static let granite4 = [
+        "layer_types": #"["attention", "attention", "attention", "attention"]"#, "num_local_experts": "0",
+        "position_embedding_type": #""rope""#, "shared_intermediate_size": "256", "embedding_multiplier": "12",
+        "attention_multiplier": "0.015625", "residual_multiplier": "0.263", "logits_scaling": "4",
+    ]
+
+    @Test("a dense Granite 4.0 has its multipliers and the width of its shared feed-forward block, also after saving")
+    func granite() throws {
+        let granite = try load("granitemoehybrid", Self.granite4)
+        #expect(granite.multipliers == Multipliers(embedding: 12, attention: 0.015625, residual: 0.263, logits: 4))
+        #expect(try granite.intermediateSize == 256 && load("granite").multipliers == Multipliers())
+        let folder = try TemporaryFolder()
+        try granite.save(to: folder.file("config.json"))
+        #expect(try ModelConfiguration.load(from: folder.file("config.json")) == granite)
+    }
+
+    @Test(
+        "a hybrid Granite is refused by field",
+        arguments: [
+            ("layer_types", #"["mamba", "attention", "mamba", "mamba"]"#), ("layer_types", "null"), ("num_local_experts", "64"),
+            ("position_embedding_type", #""nope""#), ("residual_multiplier", "0"), ("logits_scaling", "-4"),
+        ])
+    func hybridGranite(field: String, value: String) {
+        let message = error("granitemoehybrid", Self.granite4.merging([field: value]) { $1 })?.description
+        #expect(message?.contains("field \(field): ") == true, "\(message ?? "")")
+    }
+
     @Test("GPT-2's files call their fields by other names, and messages do too")
     func gpt2() throws {
         let fields = ["vocab_size": "50257", "n_embd": "96", "n_layer": "2", "n_head": "3"]

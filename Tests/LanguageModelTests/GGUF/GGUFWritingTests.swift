@@ -27,6 +27,9 @@ struct GGUFWritingTests {
         if configuration.linearAttention != nil {
             configuration.linearAttention = LinearAttention(keyHeads: 2, valueHeads: 4, keyHeadWidth: 8, valueHeadWidth: 8, taps: 4)
         }
+        if configuration.multipliers != nil {
+            configuration.multipliers = Multipliers(embedding: 12, attention: 0.015625, residual: 0.263, logits: 4)
+        }
         let transformer = Transformer(Architecture(configuration))
         transformer.initialize(SeedTree(root: 1))
         let model = ModelDirectory(
@@ -46,10 +49,15 @@ struct GGUFWritingTests {
         let folder = try TemporaryFolder(), url = folder.file("toy.gguf")
         try GGUFConversion(metadata).write(transformer, named: "toy", precision: precision, to: url)
         let read = try withExtendedLifetime(folder) { try ModelDirectory(url) }
-        #expect(read.transformer.architecture == transformer.architecture && read.generation.eosTokenIDs == [2, 0])
-        for (old, new) in zip(transformer.namedArrays, read.transformer.namedArrays) {
+        // A file holds the gate and up projections of Granite 4.0 apart, as Llama's checkpoints do.
+        var architecture = transformer.architecture
+        if architecture.checkpointStyle == .granite { architecture.checkpointStyle = .llama }
+        #expect(read.transformer.architecture == architecture && read.generation.eosTokenIDs == [2, 0])
+        var restored = read.transformer.namedArrays.flatMap(\.floats)[...]
+        for old in transformer.namedArrays {
             let tolerance = (old.floats.map(abs).max() ?? 0) / 200 + 1e-6
-            #expect(zip(old.floats, new.floats).allSatisfy { abs($0 - $1) <= tolerance }, "\(old.name)")
+            #expect(zip(old.floats, restored).allSatisfy { abs($0 - $1) <= tolerance }, "\(old.name)")
+            restored.removeFirst(old.floats.count)
         }
         // The template's eos_token stays the base's, although the file's is now the end of a turn.
         let prompts = try [Self.template, try #require(read.chatTemplate)].map {

@@ -10,7 +10,9 @@ struct ModelFixtureTests {
     /// fp32 sums in another order, over logits of order 5.
     private static let tolerance: Float = 1e-3
 
-    @Test("logits and greedy continuation", arguments: ["qwen2", "llama3", "mistral", "gpt2", "gemma3", "smollm3", "olmo2", "qwen3.5"])
+    @Test(
+        "logits and greedy continuation",
+        arguments: ["qwen2", "llama3", "mistral", "gpt2", "gemma3", "smollm3", "olmo2", "qwen3.5", "granite4"])
     func forward(name: String) throws {
         let example = try ModelCase(Self.root.appendingPathComponent(name))
         let transformer = try example.transformer()
