@@ -1,7 +1,8 @@
 import Autodidact
-import Systems
 import TestSupport
 import Testing
+
+@testable import Systems
 
 @Suite("Criteria")
 struct CriterionTests {
@@ -141,6 +142,17 @@ struct CriterionTests {
         #expect(StudyVerdict([check(.core, true), check(.presupposed, false)]) == .outOfReach)
         let open = StudyCheck(name: "", text: "", weight: .presupposed, holds: false, figures: [], isOpen: true)
         #expect(StudyVerdict([check(.core, true), open]) == .undecided)
+    }
+
+    @Test("a claim whose tested clauses all fail is not reproduced, even if a core check holds", arguments: [false, true])
+    func failedClauses(isOpen: Bool) {
+        let checks = [
+            StudyCheck(name: "gains", text: "", weight: .core, holds: true, figures: []),
+            StudyCheck(name: "chooses", text: "", weight: .required, holds: false, figures: [], isOpen: isOpen),
+        ]
+        let whole: [StudyClause] = [.clause("It gains by choosing.", by: "gains", "chooses"), .untested("It scales.", because: "cost")]
+        #expect(StudyVerdict(checks, clauses: whole, isThesis: false) == (isOpen ? .partly : .notReproduced))
+        #expect(StudyVerdict(checks, clauses: whole + [.clause("It gains.", by: "gains")], isThesis: false) == .partly)
     }
 
     @Test("a figure that is no number is refused by name")

@@ -94,7 +94,8 @@ struct StudyLeadTests {
 
     @Test("every recipe's study names its plain baselines")
     func catalogue() {
-        #expect(SystemCatalogue.all.filter { $0.recipe != nil && $0.study != nil && $0.study?.card.comparison == nil }.map(\.slug) == [])
+        let uncompared = SystemCatalogue.all.filter { $0.recipe != nil && $0.study != nil && $0.study?.card.comparison == nil }
+        #expect(uncompared.map(\.slug) == ["anyprefer"], "its study trains no policy")
     }
 }
 

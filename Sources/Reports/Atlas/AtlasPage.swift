@@ -55,7 +55,7 @@ public enum AtlasPage {
         |---|---|
         | reproduced | Every check that counts holds, and every clause of the claim is tested. |
         | partly | A core check holds, but another check that counts does not, a clause is untested, or a baseline was handicapped. |
-        | not reproduced | Every core check fails, and none is open. |
+        | not reproduced | Every core check fails, and none is open; or every tested clause fails. |
         | undecided | No core check holds and one is open, or a presupposed check is open. |
         | out of reach | The model lacks an ability that the claim presupposes, or the baseline does not behave as presupposed. |
         | ours | As reproduced, but the source states no result, so the claim is ours. |
@@ -130,7 +130,7 @@ public enum AtlasPage {
         let holding = records.count { $0.finding == .holdsInMiniature }
         return "\n\nOf \(leads.count) methods, \(wins.count) clearly beat their best plain baseline, "
             + "\(wins.count(where: \.isBaselineUntuned)) of them an untuned one, and \(leads.count(where: \.loses)) clearly lose to it. "
-            + "Claims that hold in miniature: \(holding)."
+            + "Claims that hold in miniature: \(holding). All studies use toy models."
     }
 
     private static func table(_ records: [StudyRecord], folder: String) -> String {

@@ -170,6 +170,7 @@ extension CoSC: Studied {
                     "The calculator multiplies first, but the task goes from left to right. Half of the demonstrations first copy the "
                         + "question without brackets, so most wrong first calls are taught, and the gain of a retry is as large as that "
                         + "choice makes it. 'one call' shows how much of it a policy gets by learning a better first call.",
+                    "'cosc' trains on 4.5 times as many tokens as 'taught chains', so its lead is not one at equal cost.",
                     "'check' is the share of wrong first results that the policy rejects, minus that of right ones.",
                     "All arms begin with one prelude, whose size was chosen on held-out problems.",
                     "The first draw was partly reproduced. The second tuned 'one call', which no core check reads.",

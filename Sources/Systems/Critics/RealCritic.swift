@@ -23,6 +23,9 @@ struct RealCriticStudy: StandaloneStudy, StatesOwnUse {
             claim: [
                 .clause("Models of similar direct accuracy differ as critics.", by: "critics differ", "direct accuracy is similar"),
                 .clause("An ordinary model gains nothing by criticising itself.", by: "an ordinary model gains nothing"),
+                .untested(
+                    "A strong model's written critique leads to a better answer than solving afresh.",
+                    because: "this model writes no critique, and its trained corrector is behind solving afresh"),
             ],
             planned: [
                 "A plain policy stays at or below its direct accuracy, and a trained corrector of equal accuracy gains a few points."

@@ -302,14 +302,14 @@ extension Anyprefer: Studied {
                 quantity: StudyQuantity("right pairs", title: "problems that yield a pair in the right order"), curves: [],
                 notes: [
                     "The study shows only the mechanism, and no gain of a policy: only the tool knows the answers, by construction, "
-                        + "so no setting could help the judge alone.",
+                        + "so no setting could help the judge alone. It therefore has no lead over a baseline.",
                     "A prelude teaches the base to guess one of three colours, to call the tool, and to compare answers with its result.",
                     "The judge reads the evidence poorly: with the tool, only 45 % of its pairs were right.",
                     "Without a grader every pair is kept. Retries draw three new responses, without advice, which this model cannot write.",
                     "The grader keeps a pair whose order it finds more probable than not. At the default of 0.7, a weak grader keeps none.",
                     "Retries sample more; accuracy, the share of kept pairs that are right, does not depend on that.",
                 ], seeds: 4, draw: 2, pilot: StudyPilot(.partly, shows: 0.108)
-            ).comparing("anyprefer", with: "judge", on: "accuracy").addingSeeds(upTo: 32),
+            ).addingSeeds(upTo: 32),
             criteria: [
                 .isPositive("the judge calls the tool", "tools", on: "evidence", above: 0.5, weight: .presupposed),
                 .exceeds("tools order pairs", "tools", over: "judge", on: "right pairs", weight: .core),

@@ -90,6 +90,7 @@ extension RAFT: Studied {
                         "Imitating the best of K samples improves a policy as much as policy gradients on the same reward.",
                         by: "keeps up with policy gradients"),
                     .clause("It gains by sampling anew, round after round.", by: "sampling anew pays", "the reward rises"),
+                    .untested("It does so with a learned reward model.", because: "the study's reward is the true one"),
                 ],
                 planned: [
                     "The reward rises from round to round, one sample comes near the base's best of K, and a larger K is better.",

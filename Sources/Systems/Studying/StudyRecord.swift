@@ -178,7 +178,6 @@ extension StudyRecord {
         quantity = card.quantity
         curves = card.curves
         let caveat = "All seeds begin with one prelude, so the intervals leave out its variation."
-        notes = card.recordedNotes + (arms.contains(where: \.hasPrelude) ? [caveat] : [])
         let rules = StudyRules(card: card, criteria: criteria, arms: arms)
         try rules.validate()
         var (results, criteria, checks) = (results, rules.weighted, [StudyCheck]())
@@ -190,6 +189,10 @@ extension StudyRecord {
         let clauses = rules.clauses(after: checks)
         (self.checks, self.clauses, criterion) = (checks, clauses, criteria.text)
         let earned = StudyVerdict(checks, clauses: clauses, isThesis: isThesis)
+        let stricter = "A core check holds, but every tested clause fails, so the verdict is stricter than the criterion."
+        notes =
+            card.recordedNotes + (arms.contains(where: \.hasPrelude) ? [caveat] : [])
+            + (earned == .notReproduced && StudyVerdict(checks) == .partly ? [stricter] : [])
         let isHandicapped = if case .handicapped = card.baselines { true } else { false }
         verdict = isHandicapped && [.reproduced, .ours].contains(earned) ? .partly : earned
         (planned, departures, baselineTuning) = (card.planned, card.departures, card.baselineTuning)

@@ -212,7 +212,7 @@ public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
     case reproduced
     /// A core check holds, but another check that counts does not, a clause is untested, or a baseline was handicapped.
     case partly
-    /// No core check holds, and none could: an effect worth having would have shown.
+    /// No core check holds, and none could: an effect worth having would have shown. Or every tested clause fails.
     case notReproduced = "not reproduced"
     /// No core check holds, or a presupposed one fails, but the interval is too wide to exclude an effect.
     case undecided
@@ -243,7 +243,18 @@ public enum StudyVerdict: String, Sendable, Hashable, Codable, CaseIterable {
             self = .undecided
         } else if [.reproduced, .ours].contains(self) && clauses.contains(where: { $0.untestedBecause != nil }) {
             self = .partly
+        } else if self == .partly && clauses.allFail(by: checks) {
+            self = .notReproduced
         }
+    }
+}
+
+extension [StudyClause] {
+    /// Whether each tested clause has a check that fails and is not open; false if none is tested.
+    func allFail(by checks: [StudyCheck]) -> Bool {
+        let failed = Set(checks.filter { !$0.holds && $0.isOpen != true }.map(\.name))
+        let tested = filter { $0.untestedBecause == nil }
+        return !tested.isEmpty && tested.allSatisfy { $0.criteria.contains(where: failed.contains) }
     }
 }
 
