@@ -14,7 +14,7 @@ from referencing.swift import Declaration, cases, find_all, named
 Blocks = dict[str, Callable[[], str]]
 
 # Environment variables that the program sets for its children, and does not read.
-OUTGOING_VARIABLES = {"AUTODIDACT_OPENENV_BRIDGE", "OPENAI_API_BASE"}
+OUTGOING_VARIABLES = {"AUTODIDACT_OPENENV_BRIDGE", "AUTODIDACT_REWARD_BRIDGE", "OPENAI_API_BASE"}
 # A variable is a string literal that has a known prefix, is looked up in the environment, or is called a variable.
 PREFIX = r'(?="(?:AUTODIDACT|HF|HUGGING\w*|OPENAI|TINKER|TRANSFORMERS|XDG)_[A-Z])'
 VARIABLE = rf'(?:{PREFIX}|environment\[|\.variables\[|getenv\(|[vV]ariable(?::| =) (?="[A-Z]))"(\w+)"'

@@ -23,7 +23,7 @@ struct ImprovementRecord: Sendable, Codable {
         var progress: TimeBudget.Progress?
     }
 
-    /// 6 for a new improvement; before that, 4 if it has notes, and 5 if it continues a result or has its own verifier.
+    /// 7 if it has a `screen`, and 6 for any other new improvement; before that, 4 if it has notes, and 5 if it continues a result or has its own verifier.
     ///
     /// Formats 2 and 3 changed only the job file.
     var format = 6
@@ -55,6 +55,11 @@ struct ImprovementRecord: Sendable, Codable {
     var result: ImprovementResult?
     /// The progress of the predictors; nil if none competes.
     var contest: PredictorContest.State?
+
+    /// The model's first responses, if it practises without given solutions.
+    var screen: PracticeScreen? {
+        didSet { if screen != nil { format = 7 } }
+    }
 
     /// Whether the held-out rows only choose among stages of training; in earlier formats they have to prove each gain.
     var choosesByValidation: Bool { format >= 6 }

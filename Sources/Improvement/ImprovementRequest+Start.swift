@@ -85,6 +85,7 @@ extension PreparedJob {
         if let warning = reading.warning { environment.notify(warning) }
         if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
         try await self.init(request.task, for: reading, host: host)
+        try await unlearnReferences(host: host)
         if let sure = request.sure, let warning = try Certification.check(accuracy: sure, for: job, isAtEndpoint: request.isAtEndpoint) {
             environment.notify(warning)
         }
@@ -102,6 +103,29 @@ extension PreparedJob {
                 + "'\(first.shown)'; to keep them, name the model with --from in place of --model")
     }
 
+    /// Keeps the answers from being learned if the user's program rejects most as responses: then they are only its references.
+    private mutating func unlearnReferences(host: ProgramHost) async throws {
+        guard let name = job.header.verifier, VerifierName(name)?.kind.card.judge == .program, job.header.kind == .shortAnswers,
+            job.header.harness == nil
+        else { return }
+        // A column `solution` holds responses for an executable, but TRL's functions take their reference from it.
+        let column = job.header.columns.answer ?? job.header.columns.impliedAnswer ?? "answer"
+        let isFunction = ProgramName(name).isRewardFunction
+        guard isFunction || column != "solution" else { return }
+        let doubtful = job.rows.indices.filter { job.rows[$0].response != nil && (isFunction || job.rows[$0].isAnswerAlone) }
+        let tried = doubtful.prefix(JobTask.triedSolutions).map { job.rows[$0] }
+        let verifier = try task(host: host).family.verifier
+        var rejected = 0
+        for row in tried {
+            if case .wrong = await verifier.verdict(on: row.shownAnswer, for: job.problem(of: row)) { rejected += 1 }
+        }
+        guard 2 * rejected > tried.count else { return }
+        withdrawResponses(
+            at: doubtful,
+            note: "the verifier rejects \(rejected) of the first \(tried.count) answers as responses, so it only gets them as references, "
+                + "and the model practises; to teach responses, write ones that it accepts into a column 'solution'")
+    }
+
     /// Reports the notes on the rows, opens the task with so many seconds left, starts its programs, and tries its solutions.
     func start(maximumTokens: Int, seconds: Double, backend: BackendSettings, host: ProgramHost) async throws -> OpenedTask {
         for note in notes { host.environment.notify("note: " + note) }
@@ -116,6 +140,8 @@ extension PreparedJob {
 extension JobTask {
     /// The most rows whose own answers are judged within the time limit; `check` has no such limit.
     private static let mostJudgedRows = 1_000
+    /// The same for tests and programs, which may be slow.
+    fileprivate static let triedSolutions = 8
 
     /// Judges the rows' own answers, and returns a note on the faulty ones; nil if none is found.
     ///
@@ -153,7 +179,8 @@ extension JobTask {
     /// Returns a note if a few of the first solutions fail, and throws if most do: then programs cannot run, or rows are read wrongly.
     private func runFirstSolutions(files: JobFiles) async throws -> String? {
         var failures: [(row: Job.Row, feedback: String)] = []
-        let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }.prefix(8)
+        let solved = problems.compactMap { problem in row(of: problem).flatMap { $0.response == nil ? nil : (problem, $0) } }
+            .prefix(Self.triedSolutions)
         for (problem, row) in solved {
             let verdict = await verifier.verdict(on: row.shownAnswer, for: problem)
             if !verdict.isCorrect { failures.append((row, verdict.feedback)) }

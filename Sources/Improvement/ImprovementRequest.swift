@@ -34,7 +34,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var file: String
     /// The time limit, from the start to the report; a model's download is not counted.
     public var seconds: Double
-    /// The model, named as for a run; nil chooses one by the time and the cores, and lets cheaper models compete with it.
+    /// The model, named as for a run; nil chooses one by the job, the time and the cores, and lets cheaper models compete with it.
     public var model: String?
     /// The result to continue, in place of `model`: a run, an improvement, `last`, or the folder of an exported model.
     ///
@@ -262,9 +262,12 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     }
 
     /// Chooses the model if none is named, downloads it and the teacher while the clock is stopped, and returns its name.
-    mutating func fetchModels(environment: RunEnvironment, pausing watch: inout Stopwatch) async throws -> String {
+    ///
+    /// - Parameter mayChange: Whether another model may still take its place.
+    mutating func fetchModels(environment: RunEnvironment, mayChange: Bool = false, pausing watch: inout Stopwatch) async throws -> String {
         let name = model ?? Self.defaultModel(seconds: seconds, cores: environment.cores.count), before = watch.seconds
-        if model == nil { environment.notify("The model is \(name), chosen for this time on \(counted(environment.cores.count, "core")).") }
+        let cores = counted(environment.cores.count, "core")
+        if model == nil { environment.notify("The \(mayChange ? "usual " : "")model is \(name), chosen for this time on \(cores).") }
         model = name
         try await environment.shelf().fetch([name, teacher], environment: environment)
         watch = Stopwatch(clock: environment.world.clock, from: before)

@@ -46,28 +46,31 @@ final class Improver {
         let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
         let isContested = request.contestedCodec(of: prepared.job) != nil
         let cheaper = isContested && request.languageModelOption == nil ? "add --by encoder" : "take a smaller --model"
-        let name = try await request.fetchModels(environment: environment, pausing: &watch)
+        let mayChange = request.triesReasoningModel(on: prepared.job, cores: environment.cores.count)
+        let name = try await request.fetchModels(environment: environment, mayChange: mayChange, pausing: &watch)
         try await asking?.label(&prepared, pausing: &watch)
         encoder = asking?.encoder
-        model = try await StageModel(name, request: request, instruction: prepared.instruction, endsLines: true, host: host)
-        request.precision = model.precision
+        let usual = try await ModelCandidate(name, for: prepared, request: request, host: host) { [request] fitted, limit, backend in
+            try await fitted.start(maximumTokens: limit, seconds: request.seconds - spent, backend: backend, host: host)
+        }
+        let (chosen, reason): (ModelCandidate, String?) =
+            mayChange ? try await usual.orBetter(for: prepared, request: request, host: host, pausing: &watch) : (usual, nil)
+        (model, planner, prepared) = (chosen.model, chosen.planner, chosen.prepared)
+        (request.model, request.precision) = (chosen.name, model.precision)
 
-        let limit = try prepared.fit(to: model.trained.policy, maximumTokens: request.maximumTokens)
-        let opened = try await prepared.start(maximumTokens: limit, seconds: request.seconds - spent, backend: model.backend, host: host)
-        let costs = try await RowCosts(measuring: model.trained.policy, on: opened, limit: limit, clock: clock)
-        planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
-        planner.choosesByValidation = true
         let least = planner.leastLimit(spent: watch.seconds) * (request.means == .weights ? 1 : 1.5)
         guard request.seconds >= least else {
             let enough = TimeLimit.advised(least: least)
             throw BadInput(
-                "\(Figures.seconds(request.seconds)) is too little for model '\(name)' to learn from these rows "
+                "\(Figures.seconds(request.seconds)) is too little for model '\(chosen.name)' to learn from these rows "
                     + "and be tested on this machine; give it at least --time \(enough), or \(cheaper)")
         }
         sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
         open = try OpenImprovement(
-            request, of: prepared, opened: opened, model: model.trained.model, maximumTokens: limit, in: try openStore(), host: host,
-            watch: watch)
+            request, of: prepared, opened: chosen.task, model: model.trained.model, maximumTokens: chosen.tokenLimit, in: try openStore(),
+            host: host, watch: watch)
+        open.record.screen = chosen.screen
+        if let reason { open.note(reason) }
         if isContested {
             let now = watch.seconds
             let seconds = PredictorContest.searchSeconds(limit: request.seconds, leaving: least)
@@ -82,9 +85,11 @@ final class Improver {
         self.open = open
         model = try await Self.model(of: record, instruction: record.notedInstruction ?? record.instruction, host: host)
         try await open.restartPrograms(backend: model.backend)
-        let costs = try await RowCosts(measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, clock: clock)
+        let costs = try await RowCosts(
+            measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, screen: record.screen, clock: clock)
         planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
         planner.choosesByValidation = record.choosesByValidation
+        planner.isScreened = record.screen != nil
         if isResumed { open.resumeClock() }
     }
 

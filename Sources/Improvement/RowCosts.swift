@@ -38,11 +38,15 @@ struct RowCosts: Sendable, Hashable {
     }
 
     /// Measures the policy on some training rows of a job.
-    init(measuring policy: any Policy, on task: OpenedTask, limit: Int, clock: any WorldClock) async throws {
+    ///
+    /// - Parameter screen: The policy's own responses, if it is to practise them in place of given ones.
+    init(measuring policy: any Policy, on task: OpenedTask, limit: Int, screen: PracticeScreen? = nil, clock: any WorldClock) async throws {
         if let goals = task.family as? GoalTask {
             try await self.init(playing: goals, by: policy, limit: limit, clock: clock)
         } else {
-            try await self.init(measuring: policy, on: task.job, limit: limit, clock: clock)
+            try await self.init(
+                measuring: policy, on: task.job, limit: limit, ownTokens: screen.map { max(1, Int($0.tokens)) }, clock: clock)
+            if screen != nil { baseAnswer = answer }
         }
     }
 
@@ -75,14 +79,14 @@ struct RowCosts: Sendable, Hashable {
         (answer, sample, baseAnswer) = (answer + waiting, sample + waiting, seconds)
     }
 
-    private init(measuring policy: any Policy, on task: JobTask, limit: Int, clock: any WorldClock) async throws {
+    private init(measuring policy: any Policy, on task: JobTask, limit: Int, ownTokens: Int?, clock: any WorldClock) async throws {
         let train = task.problems.filter { $0.split == .train }
         let all = try stride(from: 0, to: train.count, by: max(1, train.count / 64)).map { index in
             // Without a given response, half the limit is assumed as its length.
-            let response = task.knownTurns(for: train[index]).first
+            let response = ownTokens == nil ? task.knownTurns(for: train[index]).first : nil
             let prompt = try policy.prompt(asking: train[index].question)
-            return ScoredSequence(
-                context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? Array(repeating: prompt[0], count: limit / 2))
+            let assumed = Array(repeating: prompt[0], count: ownTokens ?? limit / 2)
+            return ScoredSequence(context: prompt, targets: try response.map { try policy.turn(saying: $0) } ?? assumed)
         }
         try await self.init(timing: policy, on: all, limit: limit, space: task.responseSpace, clock: clock)
         guard let database = task.job.header.database, task.job.header.verifier == nil else { return }

@@ -32,7 +32,7 @@ struct StageModel {
         let trainers: [any Recipe.Type] =
             means == .notes ? [] : [SFT.self, OnlineRFT.self, PseudoLabels.self, GRPO.self, DPO.self]
         // A key that several recipes have is checked by the first, so the rare stages come last.
-        let rare: [any Recipe.Type] = means == .notes ? [] : [ASPL.self, SelfInstruct.self, HardEM.self, RankedDrafts.self]
+        let rare: [any Recipe.Type] = means == .notes ? [] : [ASPL.self, SelfInstruct.self, HardEM.self, RankedDrafts.self, Practice.self]
         let recipes = trainers + (means == .weights ? [] : [PromptNotes.self]) + rare
         for assignment in assignments {
             let key = String(assignment.prefix { $0 != "=" }).withoutOuterSpace

@@ -55,6 +55,8 @@ struct StagePlanner: Sendable {
     var choosesByValidation = false
     /// Whether the gates decode with a frequency penalty; loops would otherwise hide the gain of a stage on free text.
     var endsLoops = false
+    /// Whether the model practises by what its screen showed: the rows have no solutions, or only results that it reasons its way to.
+    var isScreened = false
     /// The user's own settings.
     var overrides: [String: String] = [:]
     /// The stages of notes that came before.
@@ -96,13 +98,13 @@ struct StagePlanner: Sendable {
 
     /// Whether rows are so slow, as episodes are, that the usual share of the gates could leave none for self-teaching.
     private var hasSlowGates: Bool {
-        guard choosesByValidation, unsolved >= Job.fewestIncomplete else { return false }
+        guard choosesByValidation, unsolved >= Job.fewestIncomplete || isScreened else { return false }
         return 1.5 * (firstGateSeconds + laterGateSeconds(samples: 1)) > Self.gateShare * limit
     }
 
     /// Whether these stages may have been cut short for a first round of self-teaching, whose gate may then exceed the gates' share.
     private func awaitsSelfTeaching(after stages: [ImprovementResult.Stage]) -> Bool {
-        guard choosesByValidation, unsolved >= Job.fewestIncomplete || ranksDrafts else { return false }
+        guard choosesByValidation, unsolved >= Job.fewestIncomplete || ranksDrafts || isScreened else { return false }
         return !stages.isEmpty && !stages.contains(where: \.isSelfTeaching)
     }
 
@@ -135,7 +137,7 @@ struct StagePlanner: Sendable {
         // No time is kept for a stage that could not run, or could not be evaluated.
         let thisGate = stages.isEmpty ? firstGateSeconds : laterGateSeconds(samples: 1)
         let hasNextGate = evaluation - max(share * evaluation, thisGate) >= laterGateSeconds(samples: 1)
-        if (1 - share) * training < least || !hasNextGate { share = 1 }
+        if (1 - share) * training < least || !hasNextGate && !triesResults(after: stages) { share = 1 }
         plan.training = share * training
         plan.evaluation = share * evaluation
         plan.settings["gate.confidence"] = Self.confidence(after: earlier + stages)
@@ -151,10 +153,13 @@ struct StagePlanner: Sendable {
             // Exact matches must not overrule the primary measure.
             plan.settings["gate.greedyLevel"] = "0"
             // A tie speaks for the user's answers, but self-teaching has to gain, or it would never end.
-            let selfTeaching = [HardEM.card, RankedDrafts.card, OnlineRFT.card, PseudoLabels.card, GRPO.card].map(\.slug)
+            let selfTeaching = [HardEM.card, RankedDrafts.card, OnlineRFT.card, PseudoLabels.card, GRPO.card, Practice.card].map(\.slug)
             // A slow gate reads few rows, and a tie there would often discard the first round's gain.
             let mayTie = hasSlowGates && !stages.contains(where: \.isSelfTeaching)
-            if selfTeaching.contains(plan.recipe) && !mayTie { plan.settings["gate.minimumImprovement"] = "0.0001" }
+            // Bare results have to gain too, since they end the model's reasoning.
+            if selfTeaching.contains(plan.recipe) && !mayTie || triesResults(after: stages) {
+                plan.settings["gate.minimumImprovement"] = "0.0001"
+            }
         }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
         if plan.recipe == SFT.card.slug { plan.settings.merge(smallerBatches(seconds: plan.training)) { $1 } }
@@ -193,7 +198,7 @@ struct StagePlanner: Sendable {
     private func usesMuon(seconds: Double) -> Bool {
         if let statedOptimizer { return statedOptimizer == .muon }
         // The user's rate and those of later stages were chosen with AdamW.
-        let mayBeFollowed = isPlayed || isOpenEnded || kind == .preferences || learnsFromOtherRows
+        let mayBeFollowed = isPlayed || isScreened || isOpenEnded || kind == .preferences || learnsFromOtherRows
         if mayBeFollowed || overrides["recipe.learningRate"] != nil { return false }
         return seconds < Double(fineTuningSteps * defaults.batch) * costs.training
     }
@@ -242,7 +247,7 @@ struct StagePlanner: Sendable {
     struct Ending: Error { let reason: String }
 
     /// Whether rows without an answer get pseudo-labels; a model's most probable texts are the shortest, and its scores the commonest.
-    private var usesPseudoLabels: Bool { unlabelled >= Job.fewestIncomplete && kind != .text && kind != .scores }
+    var usesPseudoLabels: Bool { unlabelled >= Job.fewestIncomplete && kind != .text && kind != .scores }
 
     /// Whether a later stage can learn from the rows that have no given response.
     private var learnsFromOtherRows: Bool { unsolved >= Job.fewestIncomplete || usesPseudoLabels || ranksDrafts }
@@ -251,6 +256,7 @@ struct StagePlanner: Sendable {
     private func candidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         func runs(of recipe: any Recipe.Type) -> [ImprovementResult.Stage] { stages.filter { $0.recipe == recipe.card.slug } }
         func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
+        if isScreened { return screenedCandidate(after: stages, seconds: seconds) }
         let practises = unsolved >= Job.fewestIncomplete || isOpenEnded
         if let encoder, kind == .labels, usesPseudoLabels, pays(ASPL.self) {
             // It learns the given answers too, and the classifier's labels are better than those of the policy that imitates it.
@@ -269,8 +275,7 @@ struct StagePlanner: Sendable {
             return (fineTuning(), max(share, leastFirstShare(of: seconds)))
         }
         if kind == .preferences { return runs(of: DPO.self).isEmpty ? (preferenceLearning(seconds: seconds), 1) : nil }
-        // A stage that is killed starts again, so none that lacks checkpoints is longer than this.
-        let share = min(1, max(900, limit / 3) / max(seconds, 1e-9))
+        let share = roundShare(of: seconds)
         if searches && runs(of: HardEM.self).isEmpty { return (solutionSearch(seconds: share * seconds), share) }
         let knowsTheForm = continues || stages.contains(where: \.isPromoted)
         if ranksDrafts && knowsTheForm && pays(RankedDrafts.self) { return (rankedDrafts(seconds: share * seconds), share) }
@@ -288,6 +293,9 @@ struct StagePlanner: Sendable {
         return nil
     }
 
+    /// The share of the time for a round of self-teaching; it has no checkpoints, and starts again if it is killed.
+    func roundShare(of seconds: Double) -> Double { min(1, max(900, limit / 3) / max(seconds, 1e-9)) }
+
     /// The share of the time for the first 40 steps on the given answers; all of it if they take over half.
     ///
     /// After fewer steps, or in less time, self-teaching has been refused and left a weak model (Scripts/improving/TEACHING.md).
@@ -299,7 +307,7 @@ struct StagePlanner: Sendable {
         return share > 0.5 ? 1 : share
     }
 
-    private func rate(_ factor: Double) -> String { String(format: "%.2g", factor * defaults.rate) }
+    func rate(_ factor: Double) -> String { String(format: "%.2g", factor * defaults.rate) }
 
     /// Six passes over the given answers, but enough steps for few rows, within 25 passes.
     ///
@@ -312,7 +320,7 @@ struct StagePlanner: Sendable {
         return max(1, Int(min(max(usual, min(searches ? 40 : 150, most)), Double(CountLimits.items))))
     }
 
-    private func fineTuning(rate factor: Double = 1) -> StagePlan {
+    func fineTuning(rate factor: Double = 1) -> StagePlan {
         let optimizerFactor: Double = statedOptimizer == .muon ? Self.muonRateFactor : 1
         return StagePlan(
             recipe: SFT.card.slug, source: isPlayed ? "recorded episodes" : "given answers",
@@ -361,7 +369,7 @@ struct StagePlanner: Sendable {
     }
 
     /// The rows of one batch of a self-teaching stage: so few that the stage has at least twenty batches.
-    private func batch(within range: ClosedRange<Int>, seconds: Double, perRow: Double) -> Int {
+    func batch(within range: ClosedRange<Int>, seconds: Double, perRow: Double) -> Int {
         max(range.lowerBound, Int(min(Double(range.upperBound), seconds / 20 / perRow)))
     }
 
@@ -414,7 +422,7 @@ struct StagePlanner: Sendable {
             ])
     }
 
-    private func pseudoLabels(seconds: Double) -> StagePlan {
+    func pseudoLabels(seconds: Double) -> StagePlan {
         let rows = batch(within: 16...96, seconds: seconds, perRow: costs.answer + costs.sample + costs.training)
         return StagePlan(
             recipe: PseudoLabels.card.slug, source: "its own confident labels",

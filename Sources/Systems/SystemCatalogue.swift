@@ -12,7 +12,7 @@ public enum SystemCatalogue {
         SystemEntry(ExpertIteration.self), SystemEntry(GRPO.self), SystemEntry(CorrectionSFT.self), SystemEntry(FromUse.self),
         SystemEntry(SFT.self), SystemEntry(OnlineRFT.self), SystemEntry(PseudoLabels.self), SystemEntry(Teacher.self),
         SystemEntry(PromptNotes.self), SystemEntry(TrainedJudge.self), SystemEntry(SelfInstruct.self), SystemEntry(HardEM.self),
-        SystemEntry(RankedDrafts.self),
+        SystemEntry(RankedDrafts.self), SystemEntry(Practice.self),
     ]
 
     private static let selfTraining = [

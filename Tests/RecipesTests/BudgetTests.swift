@@ -50,7 +50,7 @@ struct BudgetCase: Sendable, CustomTestStringConvertible {
         + guiAgents + replayAndBlame + toolSkills + lookingUp + plansAndSkills + corrections
         + [repairs, revisions, retractions, stepErrors, judging, reasoningJudges, namedRewards].flatMap(\.self)
         + [adapterMixes, specialists, explorers, severalPlayers, problemWriters, pictures, asking, selfInstruct, hardEM].flatMap(\.self)
-        + rankedDrafts
+        + rankedDrafts + practice
 
     private static let older: [BudgetCase] = [
         BudgetCase(PromptNotes.self, "examples and written notes") { ($0.problems, $0.examples, $0.rounds) = (8, 20, 2) },

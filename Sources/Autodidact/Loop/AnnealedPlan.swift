@@ -46,6 +46,14 @@ extension Workshop {
     nonisolated(nonsending) public func fineTune(
         by plan: AnnealedPlan, isOffline: Bool = false, batch: nonisolated(nonsending) (_ step: Int) async throws -> [TrainingExample]
     ) async throws {
+        try await fineTune(by: plan, objective: SupervisedFineTuning(), isOffline: isOffline, batch: batch)
+    }
+
+    /// The same with another loss than that of imitation.
+    nonisolated(nonsending) package func fineTune(
+        by plan: AnnealedPlan, objective: any Objective, isOffline: Bool = false,
+        batch: nonisolated(nonsending) (_ step: Int) async throws -> [TrainingExample]
+    ) async throws {
         var (pacing, step) = (AnnealedPacing(plan, budget: timeBudget), 0)
         if isOffline, let resumed = timeBudget?.resumed {
             // Recreate and discard the batches already trained on, to bring their source to the same position.
@@ -58,7 +66,7 @@ extension Workshop {
         defer { work.end() }
         while pacing.allows(step: step) {
             work.reach(Int(Double(work.total * step) / pacing.expectedSteps))
-            let losses = try await learn(try await batch(step), at: step, of: pacing.plan)
+            let losses = try await learn(try await batch(step), by: objective, at: step, of: pacing.plan)
             step += 1
             guard isOffline, let timeBudget else { continue }
             pacing.losses += losses
@@ -71,7 +79,9 @@ extension Workshop {
     }
 
     /// Trains on one batch, and returns the loss of each optimiser step.
-    private func learn(_ batch: [TrainingExample], at step: Int, of plan: AnnealedPlan) async throws -> [Double] {
+    private func learn(_ batch: [TrainingExample], by objective: any Objective, at step: Int, of plan: AnnealedPlan) async throws
+        -> [Double]
+    {
         let fits = await readable(batch.map(\.neededContext), by: learner, as: .lessons)
         let examples = zip(batch, fits).filter(\.1).map(\.0)
         let optimizer = OptimizerParameters(learningRate: plan.rate(atStep: step))
@@ -81,7 +91,7 @@ extension Workshop {
         {
             // Hide the progress of each short step, which would distract from that of the whole training.
             let report = try await WorkBoard.$current.withValue(nil) {
-                try await update(nil, on: Array(examples[part]), objective: SupervisedFineTuning(), optimizer: optimizer)
+                try await update(nil, on: Array(examples[part]), objective: objective, optimizer: optimizer)
             }
             losses.append(report.loss)
         }

@@ -21,7 +21,8 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
     public static let allLinear = "all-linear"
     /// The linear layers that can be named, as checkpoints name them.
     public static let layers = [
-        "q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj", "lm_head", "c_attn", "in_proj_qkv", "in_proj_z",
+        "q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj", "lm_head", "c_attn", "input_linear", "in_proj_qkv",
+        "in_proj_z",
         "in_proj_b", "in_proj_a", "out_proj",
     ]
     /// The largest rank that is accepted.
@@ -68,7 +69,8 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
             "alpha": "the adapter's updates are scaled by alpha / rank",
             "targets":
                 "layers to adapt: all-linear (of blocks), or some of q_proj,k_proj,v_proj,o_proj,gate_proj,up_proj,down_proj,lm_head; "
-                + "GPT-2 has c_attn,o_proj,up_proj,down_proj, and Qwen3.5 also in_proj_qkv,in_proj_z,in_proj_b,in_proj_a,out_proj",
+                + "GPT-2 has c_attn,o_proj,up_proj,down_proj; Granite 4.0 has input_linear for gate_proj,up_proj; "
+                + "Qwen3.5 also has in_proj_qkv,in_proj_z,in_proj_b,in_proj_a,out_proj",
             "rsLoRA": "scale by alpha / √rank instead, so that updates do not shrink as the rank grows",
         ]
     }

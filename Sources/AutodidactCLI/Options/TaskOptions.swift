@@ -24,8 +24,8 @@ struct VerifierOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
             "How responses to a task from a file are judged: \(VerifierName.words.joined(separator: ", ")), regex:PATTERN with one pattern "
-                + "for all rows, judge:MODEL for a judge model, or the path of an executable. For 'run' also vote:RULE: rows without "
-                + "answers are labelled by the model's majority vote.",
+                + "for all rows, judge:MODEL for a judge model, python:FILE[:FUNCTION] for a reward function in TRL's form, or the path "
+                + "of an executable. For 'run' also vote:RULE: rows without answers are labelled by the model's majority vote.",
             valueName: "name"))
     var verifier: String?
 

@@ -108,7 +108,7 @@ package final class ProgramHost: ProgramRunner {
                     programs: needed,
                     queries: { do { return try SQLiteRunner() } catch { throw BadInput("--verifier \(name): \(error)") } },
                     command: { [self] path in
-                        let verifier = try CommandVerifier(executable: path)
+                        let verifier = try CommandVerifier(ProgramName(path), notify: environment.notify)
                         state.withLock { $0.verifiers.append(verifier) }
                         return verifier
                     },

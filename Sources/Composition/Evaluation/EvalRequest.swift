@@ -179,7 +179,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             if let option, programs.pluginModel != nil { throw BadInput("\(option) needs a language model; leave it out") }
             let adapted = try adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
             let improvements = named.map(\.improvement)
-            var rows = try await EvaluatedTask(asked, for: named, adapter: adapted, host: programs)
+            var rows = try await EvaluatedTask(asked, for: named, adapter: adapted, settings: settings, host: programs)
             let form = try TaskForm(among: settings)
             var opened = try rows.task(of: 0).posed(in: form, programs: programs)
             try opened.family.card.check(levels: levels)

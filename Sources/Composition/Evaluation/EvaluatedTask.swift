@@ -1,5 +1,6 @@
 import Autodidact
 import RunStore
+import Systems
 import TaskLibrary
 import Texts
 
@@ -18,8 +19,11 @@ struct EvaluatedTask {
     /// The end of each prompt, by the place of a model that learned each row as one user's message, as in job files of format 1.
     private var flatEndings: [Int: String] = [:]
 
-    /// - Parameter adapter: The exported adapter of the first model.
-    init(_ request: TaskRequest, for models: [EvaluatedModel], adapter: TrainedResult?, host: ProgramHost) async throws {
+    /// - Parameters:
+    ///   - adapter: The exported adapter of the first model.
+    ///   - settings: The assignments of the evaluation, which may name rewards.
+    init(_ request: TaskRequest, for models: [EvaluatedModel], adapter: TrainedResult?, settings: [String], host: ProgramHost) async throws
+    {
         let firstCard = try adapter == nil ? models[0].card : adapter?.card()
         results = [adapter ?? models[0].result] + models.dropFirst().map(\.result)
         cards = [firstCard] + models.dropFirst().map(\.card)
@@ -28,6 +32,7 @@ struct EvaluatedTask {
         let hasWinner = models.contains { $0.winner != nil }
         var reading = try TaskReading(for: hasWinner ? [adapter] : [adapter] + models.map(\.result))
         for model in models where hasWinner { reading.known = try model.knownRows().merging(reading.known) }
+        reading.hasProgramReward = try StatedReward.hasProgram(among: settings)
         reading.learned = cards.compactMap(\.self).first
         if let path = request.test {
             opened = try await host.testRows(of: request, in: path, for: reading)

@@ -58,7 +58,9 @@ extension RunRequest {
     func reading(after parent: ParentRun?, in environment: RunEnvironment) throws -> TaskReading {
         let base = try parent?.result ?? model.flatMap { try environment.result(named: $0) }
         let others = try ((peers ?? []) + [teacher].compactMap(\.self)).map { try environment.result(named: $0) }
-        return try TaskReading(for: [base] + others)
+        var reading = try TaskReading(for: [base] + others)
+        reading.hasProgramReward = try StatedReward.hasProgram(among: settings)
+        return reading
     }
 
     /// Opens the task; an unknown recipe is reported before any file is read.

@@ -161,6 +161,13 @@ package struct PreparedJob: Sendable {
         _ = instruct()
     }
 
+    /// Keeps the responses of some rows from being learned, with a note that says why; their references stay.
+    package mutating func withdrawResponses(at indices: [Int], note: String) {
+        for index in indices { job.rows[index].response = nil }
+        job.header.codec = nil
+        notes.append(note)
+    }
+
     /// Writes the system message, and returns the notes on it.
     private mutating func instruct() -> [String] {
         var notes: [String] = []

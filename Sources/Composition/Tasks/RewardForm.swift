@@ -40,7 +40,10 @@ extension OpenedTask {
         switch row.card.judge {
         case .program:
             let isJudged = file.flatMap { JudgeRowVerifier.model(in: $0.verifier) } != nil
-            verifier = ReferencedVerifier(row.verifier) { isJudged ? JudgeReference($0.reference)?.answer ?? "" : $0.reference }
+            let whole = try wholeRows()
+            verifier = ReferencedVerifier(row.reading { whole }.verifier) {
+                isJudged ? JudgeReference($0.reference)?.answer ?? "" : $0.reference
+            }
         case .model:
             // A rubric states the whole criterion, and a right answer beside it would turn the question into one of correctness.
             verifier = ReferencedVerifier(row.verifier) { [rows] in
@@ -56,18 +59,33 @@ extension OpenedTask {
         return verifier
     }
 
+    /// The row of each problem with all its columns; none for a built-in task.
+    private func wholeRows() throws -> [Problem.ID: String] {
+        if let task = rows as? JobTask { return task.job.wholeRows }
+        guard let file, let own = rows as? JSONLTask, file.harness == nil, FileManager.default.fileExists(atPath: file.path) else {
+            return [:]
+        }
+        let fields = RowFields(prompt: file.promptField, answer: file.answerField)
+        return JSONLTask.wholeRows(of: own.problems, in: try RowFile(try unchangedBytes(of: file), named: own.file, fields: fields))
+    }
+
+    private func unchangedBytes(of file: TaskFile) throws -> [UInt8] {
+        let bytes = try Self.bytes(of: file.path)
+        guard ContentHash.hexadecimal(of: bytes) == file.contentHash else {
+            throw BadInput("'\(file.path.shown)' has changed since the task was read; run the command again")
+        }
+        return bytes
+    }
+
     /// A verifier with the references that it reads in the task's file, as it would with `--verifier`.
     private func reading(rowsWith verifier: any RowVerifier) throws -> ReferencedVerifier {
         guard let file, let own = rows as? JSONLTask else {
             let lack = rows is JobTask ? "is read as a job, such as for --test" : "has none"
             throw BadInput(
                 "verifier \(verifier.name) reads the rows of a plain task file, and '\(family.card.slug)' \(lack); choose task, brevity, "
-                    + "regex:PATTERN, judge:MODEL or a program")
+                    + "regex:PATTERN, judge:MODEL, python:FILE or a program")
         }
-        let bytes = try Self.bytes(of: file.path)
-        guard ContentHash.hexadecimal(of: bytes) == file.contentHash else {
-            throw BadInput("'\(file.path.shown)' has changed since the task was read; run the command again")
-        }
+        let bytes = try unchangedBytes(of: file)
         func read(answer: String?) throws(TaskFileError) -> JSONLTask {
             let fields = RowFields(
                 prompt: file.promptField, answer: answer, setup: file.setupField, choices: file.choicesField, level: file.levelField)
@@ -111,7 +129,7 @@ extension RewardSettings {
         func absolute(_ path: String) -> String { URL(fileURLWithPath: path).standardizedFileURL.path }
         let named = named.map { text in
             anchored(text) { verifier in
-                if VerifierName(verifier)?.kind == CommandRowVerifier.self { return absolute(verifier) }
+                if VerifierName(verifier)?.kind == CommandRowVerifier.self { return ProgramName(verifier).anchored }
                 guard let model = JudgeRowVerifier.model(in: verifier), FileManager.default.fileExists(atPath: model) else {
                     return verifier
                 }
@@ -128,6 +146,17 @@ extension RewardSettings {
 
 extension StatedReward {
     fileprivate func refusal(_ fault: String) -> BadInput { BadInput("--reward \(name): \(fault)") }
+
+    /// The verifiers of the named rewards that assignments state.
+    fileprivate static func verifiers(among assignments: [String]) throws -> [String] {
+        let form = try TaskForm(among: assignments.filter { SettingsChanges.key(of: $0) == "rewards.named" })
+        return try all(in: form.rewards).map(\.verifier)
+    }
+
+    /// Whether one of them is a user's program.
+    static func hasProgram(among assignments: [String]) throws -> Bool {
+        try verifiers(among: assignments).contains { VerifierName($0)?.kind.card.judge == .program }
+    }
 }
 
 extension BrevityVerifier {
@@ -172,7 +201,6 @@ private struct ReferencedVerifier: Verifier {
 extension RunEnvironment {
     /// Downloads the judges of a verifier and of the named rewards that assignments state, if they are models of the hub.
     func fetchJudges(of verifier: String?, rewardsAmong assignments: [String]) async throws {
-        let form = try TaskForm(among: assignments.filter { SettingsChanges.key(of: $0) == "rewards.named" })
-        for name in [verifier] + (try StatedReward.all(in: form.rewards).map(\.verifier)) { try await fetchJudge(of: name) }
+        for name in [verifier] + (try StatedReward.verifiers(among: assignments)) { try await fetchJudge(of: name) }
     }
 }

@@ -27,6 +27,8 @@ package struct TaskReading: Sendable {
     package var reportsJob = true
     /// Whether the job's hash names a comparison, which must be found again if an earlier release began it.
     package var keepsHash = false
+    /// Whether a named reward is a user's program, which gets whole rows as such a verifier does.
+    var hasProgramReward = false
     /// Whether training continues a result, whose rows are rehearsed.
     private(set) var continues = false
     private(set) var rehearsed: [Job.Row] = []
@@ -101,6 +103,7 @@ package struct TaskReading: Sendable {
         let kind = request.kind ?? recognised?.kind ?? implied
         var options = JobReader.Options()
         options.verifier = implied != nil && implied == kind ? nil : name
+        options.keepsColumns = hasProgramReward || name?.kind.card.judge == .program
         options.known = known
         options.rehearsed = rehearsed
         options.isTestOnly = isTestOnly

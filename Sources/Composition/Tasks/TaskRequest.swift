@@ -185,6 +185,15 @@ extension AnswerRule {
     }
 }
 
+extension ProgramName {
+    /// The name with an absolute path, so that a run can be resumed from any folder.
+    var anchored: String {
+        var name = self
+        name.path = URL(fileURLWithPath: path).standardizedFileURL.path
+        return name.description
+    }
+}
+
 extension VerifierName {
     /// The verifier that an argument names; an executable's path is made absolute.
     ///
@@ -211,10 +220,11 @@ extension VerifierName {
             }
             let remedy =
                 nearestName(to: word, among: Self.words).map { "; did you mean '\($0)'?" }
-                ?? "; there are \(Self.words.joined(separator: ", ")), regex:PATTERN, judge:MODEL, and executables by a path with a slash"
+                ?? "; there are \(Self.words.joined(separator: ", ")), regex:PATTERN, judge:MODEL, python:FILE[:FUNCTION], "
+                + "and executables by a path with a slash"
             throw BadInput("there is no verifier '\(word)' for tasks from files" + remedy)
         }
-        self = name.kind == CommandRowVerifier.self ? Self(command: URL(fileURLWithPath: word).standardizedFileURL.path) : name
+        self = name.kind == CommandRowVerifier.self ? Self(command: ProgramName(word).anchored) : name
     }
 
     /// The name for a manifest; that of a judge pins the exact model.

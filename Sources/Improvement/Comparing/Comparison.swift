@@ -30,7 +30,7 @@ final class Comparison {
     init(_ request: CompareRequest, of lineUp: LineUp, host: ProgramHost, store openStore: (Bool) throws -> RunStore?) async throws {
         let (notify, clock) = (host.environment.notify, host.environment.world.clock), opening = Stopwatch(clock: clock)
         var opened = try await Arena(request, of: lineUp, host: host)
-        let stored = try openStore(false).map { ComparisonFolder(of: opened, in: $0) }
+        let stored = try openStore(false).map { try ComparisonFolder(of: opened, in: $0) }
         let earlier = try stored?.record()
         if let earlier, earlier.leavesRoom == nil { try opened.limitToGivenAnswers() }
         arena = opened
@@ -61,7 +61,7 @@ final class Comparison {
         (waiting, self.budget) = (piloted.ready.map(\.contestant), budget)
 
         guard let store = try openStore(true) else { preconditionFailure("no store was created") }
-        folder = ComparisonFolder(of: arena, in: store)
+        folder = try ComparisonFolder(of: arena, in: store)
         lock = try store.ledger(folder.id)
         try folder.create(for: arena)
         try save()

@@ -35,13 +35,20 @@ struct ComparisonFolder {
     var plotFile: URL { url.appendingPathComponent("plot.svg") }
     private var recordFile: URL { url.appendingPathComponent("unfinished.json") }
 
-    init(of arena: Arena, in store: RunStore) {
+    init(of arena: Arena, in store: RunStore) throws {
+        var taskHash = arena.task.file?.contentHash ?? ""
+        // An earlier release may have begun it, whose jobs kept no columns for a user's program.
+        if let job = arena.task.prepared?.job, job.withoutColumns != job {
+            let earlier = ContentHash.hexadecimal(of: try job.withoutColumns.file())
+            if FileManager.default.fileExists(atPath: Self(of: arena, taskHash: earlier, in: store).recordFile.path) { taskHash = earlier }
+        }
+        self.init(of: arena, taskHash: taskHash, in: store)
+    }
+
+    private init(of arena: Arena, taskHash: String, in store: RunStore) {
         var request = arena.request
         request.output = nil
-        let parts = [
-            Versions.engine, arena.exactModel, arena.family.verifier.version, arena.task.file?.contentHash ?? "",
-            arena.preferences?.file.contentHash ?? "",
-        ]
+        let parts = [Versions.engine, arena.exactModel, arena.family.verifier.version, taskHash, arena.preferences?.file.contentHash ?? ""]
         let digest = ContentHash.hexadecimal(of: (parts + request.arguments).joined(separator: "\n"))
         self.store = store
         url = store.folder.appendingPathComponent("comparisons/compare-\(digest.prefix(12))")

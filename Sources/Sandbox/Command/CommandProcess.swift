@@ -13,11 +13,11 @@ final class CommandProcess: Sendable {
     /// The grace period for the last output of a process that ended, and for a process to exit after its input is closed.
     private static let farewell = Duration.seconds(2)
 
-    /// Starts the program at an absolute path, in the folder that Autodidact runs in.
-    init(_ path: String, environment: [String: String], limits: CommandLimits) {
+    /// Starts a program, named by its absolute path, in the folder that Autodidact runs in.
+    init(_ arguments: [String], environment: [String: String], limits: CommandLimits) {
         self.limits = limits
         child = ChildProcess(
-            [path], environment: environment, folder: nil, hold: .group, output: OutputBuffer(unread: limits.line),
+            arguments, environment: environment, folder: nil, hold: .group, output: OutputBuffer(unread: limits.line),
             errors: OutputBuffer(latest: Self.errorsKept))
     }
 

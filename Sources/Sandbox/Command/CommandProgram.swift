@@ -12,6 +12,8 @@ struct CommandProgram: Sendable {
     let place: String
     /// SHA-256 of the file, in hexadecimal.
     let digest: String
+    /// Whether the system executes the file; otherwise an interpreter only reads it.
+    private let isExecuted: Bool
 
     /// The program at a path, absolute or from the working folder.
     ///
@@ -21,7 +23,17 @@ struct CommandProgram: Sendable {
         self.path = path
         place = URL(fileURLWithPath: path).standardizedFileURL.path
         try ExecutableCheck(of: path, at: place).check(search: search)
-        digest = try Self.digest(of: path, at: place)
+        isExecuted = true
+        digest = try Self.digest(of: path, at: place, isExecuted: true)
+    }
+
+    /// The Python file at a path.
+    init(python path: String, search: String) throws(CommandVerifierError) {
+        self.path = path
+        place = URL(fileURLWithPath: path).standardizedFileURL.path
+        isExecuted = false
+        digest = try Self.digest(of: path, at: place, isExecuted: false)
+        if ExecutableCheck.missing("/usr/bin/env python3", search: search) != nil { throw .noPython(path: path) }
     }
 
     /// Reads the file again.
@@ -30,7 +42,7 @@ struct CommandProgram: Sendable {
     func confirm() throws(VerifierError) {
         let now: String
         do throws(CommandVerifierError) {
-            now = try Self.digest(of: path, at: place)
+            now = try Self.digest(of: path, at: place, isExecuted: isExecuted)
         } catch {
             throw .lost(path: path, began: digest, reason: error.description)
         }
@@ -38,8 +50,8 @@ struct CommandProgram: Sendable {
     }
 
     /// The hash of the program's file, once it is known to be one.
-    private static func digest(of path: String, at place: String) throws(CommandVerifierError) -> String {
-        guard try ExecutableCheck(of: path, at: place).isExecutable else { throw .notExecutable(path: path) }
+    private static func digest(of path: String, at place: String, isExecuted: Bool) throws(CommandVerifierError) -> String {
+        guard try ExecutableCheck(of: path, at: place).isExecutable || !isExecuted else { throw .notExecutable(path: path) }
         do {
             let file = try FileHandle(forReadingFrom: URL(fileURLWithPath: place))
             defer { try? file.close() }  // nothing was written that closing could lose
@@ -152,7 +164,7 @@ private struct ExecutableCheck {
     }
 
     /// The interpreter of a shebang line if it is not installed; nil if it is, or if options of `env` leave open which it is.
-    private static func missing(_ line: String, search: String = "/usr/bin:/bin") -> String? {
+    static func missing(_ line: String, search: String = "/usr/bin:/bin") -> String? {
         let words = words(line)
         guard let first = words.first.map(String.init) else { return "" }
         let files = FileManager.default

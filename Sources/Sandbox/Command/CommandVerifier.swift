@@ -1,5 +1,6 @@
 public import Autodidact
 import Foundation
+import Synchronization
 import Texts
 
 /// A verifier that runs a program of the user's own, which answers each request, a line of JSON, with a line of JSON.
@@ -16,31 +17,52 @@ public final class CommandVerifier: Verifier {
     public let version: String
     private let name: String
     private let pool: CommandPool
+    /// Reports a reward function's rewards outside its range; nil for an executable.
+    private let clipping: ClippingNotice?
+    /// The row of each problem as JSON.
+    private let rows: [Problem.ID: String]
 
     /// The verifier that asks the program at a path, absolute or from the working folder; `close()` ends its processes.
     ///
     /// Nothing is started before the first verdict.
     /// - Throws: `CommandVerifierError` if there is no program that can be run.
-    public init(executable path: String, limits: CommandLimits = CommandLimits()) throws(CommandVerifierError) {
+    public convenience init(executable path: String, limits: CommandLimits = CommandLimits()) throws(CommandVerifierError) {
+        try self.init(ProgramName(path), limits: limits) { _ in }
+    }
+
+    /// The same for an executable or a reward function; `notify` is told once if a function's reward has to be clipped.
+    package init(
+        _ named: ProgramName, limits: CommandLimits = CommandLimits(), notify: @escaping @Sendable (String) -> Void
+    ) throws(CommandVerifierError) {
         precondition(
             limits.workers > 0 && limits.line > 0 && limits.verdict > .zero && limits.start >= .zero, "limits that allow nothing: \(limits)"
         )
-        let environment = Self.environment(from: ProcessInfo.processInfo.environment)
-        let program = try CommandProgram(path, search: environment["PATH"] ?? "/usr/bin:/bin")
-        name = URL(fileURLWithPath: program.place).lastPathComponent.shown
-        version = "command/1 \(name) \(program.digest.prefix(16))"
-        pool = CommandPool(program, workers: limits.workers) {
-            CommandProcess(program.place, environment: environment, limits: limits)
-        }
+        let isFunction = named.isRewardFunction
+        let inherited = Self.environment(from: ProcessInfo.processInfo.environment)
+        let environment = isFunction ? inherited.merging(RewardFunctionBridge.variables) { $1 } : inherited
+        let search = inherited["PATH"] ?? "/usr/bin:/bin"
+        let program = isFunction ? try CommandProgram(python: named.path, search: search) : try CommandProgram(named.path, search: search)
+        let arguments = isFunction ? RewardFunctionBridge.arguments(file: program.place, function: named.function) : [program.place]
+        name = (URL(fileURLWithPath: program.place).lastPathComponent + (named.function.map { ":" + $0 } ?? "")).shown
+        version = "\(isFunction ? RewardFunctionBridge.version : "command/1") \(name) \(program.digest.prefix(16))"
+        pool = CommandPool(program, workers: limits.workers) { CommandProcess(arguments, environment: environment, limits: limits) }
+        clipping = isFunction ? ClippingNotice(notify) : nil
+        rows = [:]
     }
 
-    /// The program's verdict on the response without its thoughts; unscorable, with the program's fault, if it twice fails to give one.
+    private init(_ other: CommandVerifier, rows: [Problem.ID: String]) {
+        (version, name, pool, clipping, self.rows) = (other.version, other.name, other.pool, other.clipping, rows)
+    }
+
+    /// The program's verdict; unscorable, with the program's fault, if it twice fails to give one.
+    ///
+    /// An executable gets the response without its thoughts. A reward function gets all of it, as in TRL, since it may judge their form.
     public func verdict(on response: String, for problem: Problem) async -> Verdict {
-        guard let said = JudgedResponse(response)?.text else { return JudgedResponse.unfinished }
+        guard let said = clipping == nil ? JudgedResponse(response)?.text : response else { return JudgedResponse.unfinished }
         do throws(CommandFault) {
-            let verdict = try await pool.verdict(on: CommandRequest(said, to: problem))
+            let verdict = try await pool.verdict(on: CommandRequest(said, to: problem, row: rows[problem.id]))
             if case .unscorable(let reason) = verdict { return .unscorable(reason: "\(name): \(reason)") }
-            return verdict
+            return clipping?.reporting(verdict, of: name) ?? verdict
         } catch {
             return .unscorable(reason: sentence(of: error))
         }
@@ -52,7 +74,7 @@ public final class CommandVerifier: Verifier {
     /// work.
     public func fault(on response: String, for problem: Problem) async -> String? {
         do throws(CommandFault) {
-            _ = try await pool.verdict(on: CommandRequest(response, to: problem))
+            _ = try await pool.verdict(on: CommandRequest(response, to: problem, row: rows[problem.id]))
             return nil
         } catch {
             return sentence(of: error)
@@ -75,6 +97,28 @@ public final class CommandVerifier: Verifier {
     static func environment(from own: [String: String]) -> [String: String] { own.filter { ["PATH", "HOME", "LANG"].contains($0.key) } }
 }
 
+extension CommandVerifier: RowReadingVerifier {
+    /// The copy shares the program's processes.
+    package func reading(_ rows: [Problem.ID: String]) -> any Verifier { CommandVerifier(self, rows: rows) }
+}
+
+/// The one warning that a reward function has returned a reward outside its range.
+private final class ClippingNotice: Sendable {
+    private let notify: @Sendable (String) -> Void
+    private let isGiven = Atomic(false)
+
+    init(_ notify: @escaping @Sendable (String) -> Void) { self.notify = notify }
+
+    /// The verdict without its feedback, in which the bridge reports such a reward.
+    func reporting(_ verdict: Verdict, of name: String) -> Verdict {
+        guard let score = verdict.reward, !verdict.feedback.isEmpty else { return verdict }
+        if !isGiven.exchange(true, ordering: .relaxed) {
+            notify("warning: \(name) \(verdict.feedback); to keep such differences, add a line 'reward_range = (LOWEST, HIGHEST)' to it")
+        }
+        return verdict.isCorrect ? .correct(score: score, feedback: "") : .wrong(score: score, feedback: "")
+    }
+}
+
 /// A request to a verifier's program: a line of JSON.
 struct CommandRequest: Sendable, Hashable {
     /// Names problem and response, so that an answer to another response of the same group is not mistaken for this one's.
@@ -83,13 +127,15 @@ struct CommandRequest: Sendable, Hashable {
     let line: [UInt8]
 
     /// Asks for the verdict on a response; a problem without a reference has null as its answer.
-    init(_ response: String, to problem: Problem) {
+    ///
+    /// - Parameter row: The problem's row as a JSON object on one line; nil if it is not from a file.
+    init(_ response: String, to problem: Problem, row: String? = nil) {
         id = "\(problem.id)-\(ContentHash.hexadecimal(of: Array(response.utf8)).prefix(8))"
         let fields: [String: JSONNode] = [
             "id": .string(id), "problem": .string(problem.id), "prompt": .string(problem.prompt), "response": .string(response),
             "answer": problem.reference.isEmpty ? .null : .string(problem.reference), "level": .number("\(problem.level)"),
         ]
-        line = Array(JSONNode.object(fields).text.utf8) + [UInt8(ascii: "\n")]
+        line = Array(JSONNode.object(fields).text.utf8.dropLast()) + Array(",\"row\":\(row ?? "null")}\n".utf8)
     }
 }
 

@@ -16,6 +16,8 @@ public enum CommandVerifierError: Error, Hashable, Sendable, CustomStringConvert
     case unfit(path: String, causes: [String], command: String)
     /// The interpreter in its shebang line is not installed.
     case interpreterMissing(path: String, interpreter: String)
+    /// It defines a reward function, and `python3` is not installed.
+    case noPython(path: String)
     /// It cannot be read.
     case unreadable(path: String, reason: String)
 
@@ -38,6 +40,8 @@ public enum CommandVerifierError: Error, Hashable, Sendable, CustomStringConvert
         case .interpreterMissing(let path, let interpreter):
             "the verifier '\(path.shown)' needs '\(interpreter.shown)', which is not installed: install it, or name another "
                 + "interpreter in its #! line"
+        case .noPython(let path):
+            "the reward function in '\(path.shown)' needs python3, which is not on the PATH: install it, or activate its environment"
         case .unreadable(let path, let reason):
             "the verifier '\(path.shown)' cannot be read: \(reason.shown)"
         }

@@ -41,8 +41,9 @@ extension SystemGuide {
         [
             Goal(
                 "accuracy", "a model that learns by practice", page: "guides/methods", start: improve,
-                recommended: ["expert-iteration", "grpo"], others: ["dpo", "kto", "sppo", "reward-ranker", "nft", "b-star"],
-                note: "The model must solve some problems already. improve takes tests or SQL results; run takes any --verifier."),
+                recommended: ["expert-iteration", "grpo"],
+                others: ["practice", "dpo", "kto", "sppo", "reward-ranker", "nft", "b-star"],
+                note: "The model must solve some problems already. Name your program or reward function with --verifier."),
             Goal("score", "higher partial credit", page: "guides/checking", recommended: ["raft"], others: ["copg"]),
             Goal(
                 "balance", "several rewards at once", page: "guides/checking", recommended: ["grpo", "slim"],

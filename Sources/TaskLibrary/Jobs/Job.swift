@@ -109,6 +109,12 @@ package struct Job: Sendable, Hashable {
         }
         /// The rubric of that verifier, if it is a judge.
         package var rubric: TaskRubric?
+        /// True if the rows keep their columns, for a user's program.
+        ///
+        /// Such a job has format 6.
+        var keepsColumns: Bool? {
+            didSet { if keepsColumns == true { autodidactJob = max(6, autodidactJob) } }
+        }
         /// True if a judge checks free text, and some of its rows have no text to compare a response with.
         var lacksTexts: Bool?
         /// True if the test's answers are a model's, from a log, so that a right response only agrees with that model.
@@ -170,6 +176,8 @@ package struct Job: Sendable, Hashable {
         package var file: String?
         /// Further right responses of free text; nil if there are none.
         package var alternatives: [String]?
+        /// The whole row of the user's file as a JSON object; nil unless a user's program judges the responses.
+        package var columns: String?
 
         /// All responses to learn from.
         package var responses: [String] { response.map { [$0] + (alternatives ?? []) } ?? [] }
@@ -216,6 +224,19 @@ package struct Job: Sendable, Hashable {
             split: row.split)
     }
 
+    /// The whole row of each problem, as far as the rows keep their columns.
+    package var wholeRows: [Problem.ID: String] { rows.reduce(into: [:]) { $0[problem(of: $1).id] = $1.columns } }
+
+    /// The job as a release before format 6 wrote it.
+    package var withoutColumns: Job {
+        guard header.keepsColumns == true else { return self }
+        var job = self
+        job.header.keepsColumns = nil
+        job.header.autodidactJob = max(header.kind.format, header.verifier != nil ? 4 : header.harness != nil ? 3 : 2)
+        for index in rows.indices { job.rows[index].columns = nil }
+        return job
+    }
+
     /// Records whether a judge has rows of free text without an answer, and returns a note on them; nil if it has none.
     package mutating func recordMissingTexts() -> String? {
         guard header.kind == .text, header.isFreeText else { return nil }
@@ -244,12 +265,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...5 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...6 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...5 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 5; use a newer release")
+        guard 1...6 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 6; use a newer release")
         }
     }
 }
@@ -279,6 +300,7 @@ public struct JobTask: TaskFamily {
     /// The task of a job; `verifier` must be the one that the job's kind names.
     package init(_ job: Job, verifier: any RowVerifier) {
         let all = job.rows.map(job.problem)
+        let verifier = verifier.reading { job.wholeRows }
         (self.job, rowVerifier) = (job, verifier)
         problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)
         unlabelledProblems = zip(all, job.rows).filter { $1.reference == nil }.map(\.0)

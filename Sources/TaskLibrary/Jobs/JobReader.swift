@@ -29,6 +29,8 @@ package struct JobReader {
         package var removesTemplate = false
         /// A teacher's answers to rows that have none.
         package var taught: TeacherAnswers?
+        /// Whether the rows keep their columns, for a user's program.
+        package var keepsColumns = false
         /// Whether the rows become goals of a harness, and are split again then.
         var areGoals = false
 
@@ -277,6 +279,8 @@ package struct JobReader {
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()
         var gaps: [(line: Int, mark: String)] = []
+        let wholeRows = options.keepsColumns ? parsed.file.wholeRows : [:]
+        if options.keepsColumns { job.header.keepsColumns = true }
         let work = LongWork("reading \(name)", of: sources.count, "rows")
         defer { work.end() }
         for (source, fields) in sources {
@@ -287,10 +291,11 @@ package struct JobReader {
                 continue
             }
             do throws(TaskFileFault) {
-                guard let row = try reader.row(source, fields, as: reading) else {
+                guard var row = try reader.row(source, fields, as: reading) else {
                     empty.append(source.number)
                     continue
                 }
+                row.columns = wholeRows[source.number]
                 if row.conversation != nil || job.header.columns.prompt.isEmpty || row.prompt.utf8.contains(UInt8(ascii: "<")) {
                     remarks.add(try job.header.columns.question(in: fields)?.conversation.remarks ?? [], line: row.line)
                 }
@@ -405,6 +410,7 @@ extension JobReader {
                 var plain = Options()
                 plain.areGoals = true
                 plain.verifier = options.verifier
+                plain.keepsColumns = options.keepsColumns
                 plain.learned = options.learned?.isUnverified == true ? nil : options.learned
                 plain.isTestOnly = options.isTestOnly || !options.rehearsed.isEmpty
                 verified = try await JobReader(
@@ -432,7 +438,7 @@ extension JobReader {
                 let goal = goals.goals[row.line]
                 return Job.Row(
                     line: row.line, prompt: row.prompt, conversation: row.conversation, reference: row.reference,
-                    response: goal?.episode?.joined(separator: "\n"), goal: goal)
+                    response: goal?.episode?.joined(separator: "\n"), goal: goal, columns: row.columns)
             }
         }
         // Splitting anew keeps rows with a recorded episode for training, if the others are enough to measure on.

@@ -107,7 +107,6 @@ public struct JSONLTask: TaskFamily {
         file = rows.name
         contentHash = rows.contentHash
         (unit, places, encodingGuess) = (rows.unit, content.places, rows.encodingGuess)
-        rowVerifier = (content.verifier as? AnswerVerifier)?.knowing(content.rows.lazy.map(\.row.answer)) ?? content.verifier
         (repetitions, omissions, doubtfulPlace) = (content.repetitions, content.omissions, content.doubtfulPlace)
         votedBy = content.rows.lazy.compactMap(\.row.votedBy).first
         readNumbers = content.rows.compactMap { line, row in
@@ -115,6 +114,9 @@ public struct JSONLTask: TaskFamily {
         }
         let openings = AskedConversation.continued(among: content.rows.map { ($0.row.prompt, $0.row.conversation) })
         problems = content.rows.map { ($0.line, Self.problem($0.row, task: slug, isOpening: openings.contains($0.row.prompt))) }
+        rowVerifier =
+            (content.verifier as? AnswerVerifier)?.knowing(content.rows.lazy.map(\.row.answer))
+            ?? content.verifier.reading { [problems] in Self.wholeRows(of: problems, in: rows) }
         var found = RowRemarks()
         for (line, row) in content.rows { found.add(row.remarks, line: line) }
         remarks = found.sentences(unit: rows.unit)
@@ -134,6 +136,12 @@ public struct JSONLTask: TaskFamily {
             slug: slug, summary: "\(counted(problems.count, "problem")) from \(file), judged by verifier \(rowVerifier.name.shown)",
             levels: levels.map { TaskLevel($0, counted(sizes[$0, default: 0], "problem")) }, defaultLevels: levels,
             maximumResponseTokens: Self.defaultMaximumTokens)
+    }
+
+    /// The row of each problem as a JSON object with all columns; `file` must be the one that the problems were read from.
+    package static func wholeRows(of problems: [(line: Int, problem: Problem)], in file: RowFile) -> [Problem.ID: String] {
+        let rows = file.wholeRows
+        return problems.reduce(into: [:]) { $0[$1.problem.id] = rows[$1.line] }
     }
 
     /// The rows of a job that have an answer, each with its problem.

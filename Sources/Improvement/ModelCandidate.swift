@@ -1,0 +1,109 @@
+import Autodidact
+import Composition
+import Remote
+import Reports
+import TaskLibrary
+import Texts
+
+/// A language model that is open for an improvement's job, with the measurements on which the plan rests.
+struct ModelCandidate {
+    let name: String
+    let model: StageModel
+    /// The job without the rows that exceed the model's context.
+    let prepared: PreparedJob
+    let task: OpenedTask
+    /// The most tokens of a response.
+    let tokenLimit: Int
+    /// Nil unless the model is to practise without given solutions.
+    let screen: PracticeScreen?
+    let planner: StagePlanner
+
+    /// The model that is tried beside the usual one on a job that needs practice.
+    ///
+    /// It is licensed under Apache 2.0 and needs no account.
+    static let reasoningModel = "ibm-granite/granite-4.0-350m"
+    /// The least product of seconds and cores for which it is tried.
+    fileprivate static let leastCoreSeconds = 1_200.0
+    /// The token limit of a model that finds its own way to the answers.
+    private static let practiceTokens = 512
+
+    /// Opens a model, and measures it on the job.
+    ///
+    /// - Parameter start: Returns the task for the rows that fit the model, with its programs started.
+    init(
+        _ name: String, for job: PreparedJob, request: ImprovementRequest, host: ProgramHost,
+        start: (PreparedJob, _ tokenLimit: Int, BackendSettings) async throws -> OpenedTask
+    ) async throws {
+        let clock = host.environment.world.clock
+        let model = try await StageModel(name, request: request, instruction: job.instruction, endsLines: true, host: host)
+        let policy = model.trained.policy
+        var prepared = job
+        var limit = try prepared.fit(to: policy, maximumTokens: request.maximumTokens)
+        var task = try await start(prepared, limit, model.backend)
+        var screen: PracticeScreen?
+        if request.screens(prepared.job) {
+            let room = request.maximumTokens ?? max(limit, min(Self.practiceTokens, policy.contextLength / 2))
+            let roomy = try task.with(maximumTokens: room)
+            let found = try await PracticeScreen(of: policy, named: name, on: roomy.family, limit: request.seconds, clock: clock)
+            host.environment.notify("\(name) \(found.text).")
+            // A model that does not reason loses nothing by learning bare results.
+            if found.reasons || prepared.job.rows.allSatisfy({ $0.response == nil }) { (screen, task, limit) = (found, roomy, room) }
+        }
+        let costs = try await RowCosts(measuring: policy, on: task, limit: limit, screen: screen, clock: clock)
+        var planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
+        planner.choosesByValidation = true
+        planner.isScreened = screen != nil
+        (self.name, self.model, self.prepared, self.task) = (name, model, prepared, task)
+        (self.screen, self.planner, tokenLimit) = (screen, planner, limit)
+    }
+
+    /// This model, or the reasoning model if that promises more in the time, with the reason for the choice.
+    ///
+    /// - Parameter job: The job as it was read.
+    func orBetter(for job: PreparedJob, request: ImprovementRequest, host: ProgramHost, pausing watch: inout Stopwatch) async throws
+        -> (choice: ModelCandidate, reason: String?)
+    {
+        let environment = host.environment
+        let before = watch.seconds
+        var unavailable: HubError?
+        do { try await environment.shelf().fetch([Self.reasoningModel], environment: environment) } catch let error as HubError {
+            unavailable = error
+        }
+        watch = Stopwatch(clock: environment.world.clock, from: before)
+        if let unavailable { return (self, "the model is \(name), since \(Self.reasoningModel) cannot be had: \(unavailable)") }
+        let other = try await ModelCandidate(Self.reasoningModel, for: job, request: request, host: host) { prepared, limit, _ in
+            try prepared.task(host: host).with(maximumTokens: limit)
+        }
+        guard other.planner.leastLimit(spent: watch.seconds) <= request.seconds else {
+            return (self, "the model is \(name), since the time is too short for \(other.name) on this machine")
+        }
+        let (takesOther, reason) = Self.choose(usual: (name, screen), other: (other.name, other.screen), seconds: request.seconds)
+        return (takesOther ? other : self, reason)
+    }
+
+    /// Whether the other model promises more than the usual one, with the reason for the choice.
+    static func choose(usual: (name: String, screen: PracticeScreen?), other: (name: String, screen: PracticeScreen?), seconds: Double)
+        -> (takesOther: Bool, reason: String)
+    {
+        guard let screen = other.screen, screen.reachable > 0 else {
+            return (false, "the model is \(usual.name), since \(other.name) hardly ever worked its way to a right answer")
+        }
+        let own = usual.screen?.promise(within: seconds) ?? 0
+        let takesOther = screen.promise(within: seconds) > own
+        let rival = usual.screen == nil ? "hardly any" : Figures.percent(own)
+        let figures = "\(Figures.percent(screen.promise(within: seconds))) for \(other.name), and \(rival) for \(usual.name)"
+        return (takesOther, "the model is \(takesOther ? other.name : usual.name): in this time, practice promises \(figures)")
+    }
+}
+
+extension ImprovementRequest {
+    /// Whether the reasoning model is tried beside the usual one.
+    func triesReasoningModel(on job: Job, cores: Int) -> Bool {
+        model == nil && screens(job) && seconds * Double(cores) >= ModelCandidate.leastCoreSeconds
+    }
+
+    /// Whether a model is first screened on this job.
+    fileprivate func screens(_ job: Job) -> Bool {
+        means == .weights && seconds >= PracticeScreen.leastSeconds && job.needsPractice && contestedCodec(of: job) == nil
+    }
+}
