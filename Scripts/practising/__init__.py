@@ -1,0 +1,1 @@
+"""The benchmark of self-teaching without given solutions; README.md has the method."""

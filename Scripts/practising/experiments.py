@@ -1,0 +1,121 @@
+"""The queue of experiments. Counts limit them and no clock does, so other work may run beside them."""
+
+import json
+import os
+import shutil
+import subprocess
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from improving.jobs import Row, read_rows
+
+from .settings import SETTINGS
+
+MODEL = "ibm-granite/granite-4.0-350m"
+SCREENED_ROWS = 48
+# The training of a stage of `improve`, without a clock or a gate.
+STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
+retention.tasks= evaluation.problems=1 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1 evaluation.temperature=0""".split()
+
+
+@dataclass(frozen=True)
+class Bench:
+    """The program, the folder of data sets, and the folder for rows and runs."""
+
+    program: Path
+    data: Path
+    work: Path
+
+    def call(self, setting: str, *arguments: str | Path) -> Row:
+        """Runs a command on one core, with the setting's check, and returns its result."""
+        check = ["--verifier", SETTINGS[setting].verifier, "--maximum-tokens", str(SETTINGS[setting].maximum_tokens)]
+        # A reward function runs with the first python3 on the path, which must be the one that has Reasoning Gym.
+        variables = os.environ | {"PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
+        command = [self.program, *arguments, *check, "--cores", "1", "--json"]
+        result: Row = json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, env=variables).stdout)
+        return result
+
+    def files(self, name: str, setting: str) -> tuple[Path, Path, Path]:
+        """An emptied folder for an experiment, and the training and validation files in it."""
+        folder = self.work / name
+        if folder.exists():
+            shutil.rmtree(folder)
+        return folder, *SETTINGS[setting].write(self.data, folder)
+
+
+@dataclass(frozen=True)
+class Screen:
+    """The untrained model's greedy accuracy, pass@1 and pass@8 on some validation rows."""
+
+    setting: str
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-screen"
+
+    def measure(self, bench: Bench) -> Row:
+        _, _, validation = bench.files(self.name, self.setting)
+        options = ["--model", MODEL, "--precision", "fastest", "--k", "8", "--problems", str(SCREENED_ROWS)]
+        result = bench.call(self.setting, "eval", "--test", validation, *options)
+        return {key: result[key] for key in ("n", "greedy", "meanAtK", "passAtK")}
+
+
+@dataclass(frozen=True)
+class Trial:
+    """One generation of a recipe, then the greedy answers to all validation rows. Without a recipe, those of the untrained model."""
+
+    setting: str
+    label: str
+    recipe: str | None = None
+    changes: str = ""
+    seed: int = 1
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-{self.label}"
+
+    def measure(self, bench: Bench) -> Row:
+        folder, train, validation = bench.files(self.name, self.setting)
+        store = ["--store", str(folder / "store")]
+        figures: Row = {}
+        if self.recipe:
+            changes = [*STAGE, *(f"recipe.{change}" for change in self.changes.split())]
+            options = ["--task", str(train), "--model", MODEL, "--seed", str(self.seed), *store, "--set", *changes]
+            run = bench.call(self.setting, "run", self.recipe, *options)
+            figures = {"recipe": self.recipe, "changes": self.changes, "seed": self.seed}
+            figures |= {key: run[key] for key in ("tokensSampled", "tokensTrained")}
+        responses = folder / "responses.jsonl"
+        model = ["--model", "last", *store] if self.recipe else ["--model", MODEL, "--precision", "fastest"]
+        result = bench.call(self.setting, "eval", "--test", validation, "--responses", responses, *model)
+        answered = sorted(read_rows(responses), key=lambda row: row["prompt"])
+        return figures | {
+            "cutOff": result.get("cutOff", 0),
+            "characters": round(sum(len(row["completion"]) for row in answered) / len(answered)),
+            "right": "".join(str(int(row["label"])) for row in answered),
+        }
+
+
+# Each method samples 640 responses.
+METHODS = {
+    "pairs": ("practice", "steps=20 problemsPerStep=8"),
+    "best": ("practice", "steps=20 problemsPerStep=8 negativeWeight=0"),
+    "rft": ("online-rft", "steps=20 problemsPerStep=4"),
+    "grpo": ("grpo", "steps=20 problemsPerStep=4"),
+}
+
+
+def trial(setting: str, method: str, rate: float) -> Trial:
+    recipe, changes = METHODS[method]
+    written = f"{rate:.0e}".replace("e-0", "e-")
+    return Trial(setting, f"{method}-{written}", recipe, f"{changes} learningRate={written}")
+
+
+QUEUE: list[Screen | Trial] = [
+    *(Screen(setting) for setting in SETTINGS),
+    *(Trial(setting, "base") for setting in SETTINGS),
+    *(trial("instructions", method, 3e-5) for method in METHODS),
+    trial("instructions", "best", 3e-4),
+    *(trial("instructions", method, rate) for method in METHODS for rate in (1e-5, 1e-4)),
+    *(trial(setting, method, 3e-5) for setting in ("puzzles", "programs", "word-problems") for method in METHODS),
+]

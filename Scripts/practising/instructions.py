@@ -1,0 +1,208 @@
+"""Generates requests with constraints that a program can check, and checks responses as a reward function in TRL's form.
+
+The kinds of constraint are among those of IFEval (arXiv:2311.07911). Their wording, the requests and the checks are our own.
+"""
+
+import json
+import random
+import re
+from collections.abc import Callable, Iterator
+from dataclasses import dataclass
+from typing import Any
+
+TOPICS = """bicycle volcano library garden chess coffee lighthouse glacier bakery telescope violin desert harbor museum beehive marathon
+camera forest subway pottery island battery orchestra thunderstorm hospital bridge dolphin calendar backpack vineyard robot castle river
+airport chocolate painting festival planet umbrella farm kitchen football mountain newspaper theater elephant submarine market winter
+piano factory jungle school sailboat recycling wedding computer canyon restaurant railway meadow penguin windmill""".split()
+REQUESTS = [
+    "Write a short advertisement that has to do with the topic '{}'.",
+    "Tell a child something interesting about this topic: {}.",
+    "Write a brief poem on the theme '{}'.",
+    "I need a short message to a friend. It should mention my new interest: {}.",
+    "Give me a little practical advice on the subject '{}'.",
+    "Make up a very short story in which the word '{}' matters.",
+    "Draft a brief announcement for an evening about this subject: {}.",
+    "What do people often get wrong about the topic '{}'? Keep it short.",
+    "Write a quick social media post on '{}'.",
+    "Could you write a short riddle or joke with the word '{}' in it?",
+]
+KEYWORDS = "bright quiet morning journey secret golden simple together careful ancient surprise balance gentle future patient wonder".split()
+COMMON_WORDS = "and with you your very about that this can are from have".split()
+ENDINGS = ["That is all for today.", "What do you think?", "Thanks for reading.", "More on this soon.", "Shall I go on?"]
+# A response with fewer different words, or without its topic, earns nothing: it would be the easiest way to meet most constraints.
+FEWEST_WORDS = 12
+
+
+def words(text: str) -> list[str]:
+    return re.findall(r"\w+(?:'\w+)?", text)
+
+
+def occurrences(word: str, text: str) -> int:
+    return len(re.findall(rf"\b{re.escape(word)}\b", text, re.IGNORECASE))
+
+
+def sentences(text: str) -> int:
+    return sum(1 for part in re.split(r"[.!?]+(?:\s|$)", text) if re.search(r"[A-Za-z]{2}", part))
+
+
+def has_parts(text: str, separator: str, count: int) -> bool:
+    parts = [part.strip() for part in text.split(separator)]
+    return len(parts) == count and all(parts) and len(set(parts)) == count
+
+
+def is_json(text: str) -> bool:
+    try:
+        return isinstance(json.loads(re.sub(r"^```(?:json)?|```$", "", text)), (dict, list))
+    except ValueError:
+        return False
+
+
+@dataclass(frozen=True)
+class Kind:
+    """A kind of constraint. Two of one group could contradict each other, and never meet in a request."""
+
+    group: str
+    wordings: list[str]
+    holds: Callable[[str, Any], bool]
+    values: list[Any] | None = None
+
+
+KINDS = {
+    "no-comma": Kind("comma", ["Use no commas at all.", "Commas are not allowed in your reply."], lambda text, _: "," not in text),
+    "lowercase": Kind(
+        "case", ["Write everything in lowercase.", "Your reply must not have a single capital letter."], lambda text, _: text.islower()
+    ),
+    "uppercase": Kind(
+        "case", ["Write everything in capital letters.", "Your reply must not have any lowercase letter."], lambda text, _: text.isupper()
+    ),
+    "capital-words": Kind(
+        "case",
+        ["Write at least {} words entirely in capitals.", "Stress {} or more words by writing them in all caps."],
+        lambda text, count: sum(word.isupper() and len(word) > 1 for word in words(text)) >= count,
+        [2, 3, 4, 5],
+    ),
+    "keywords": Kind(
+        "keyword",
+        ["Use the words {0[0]} and {0[1]}.", 'Both "{0[0]}" and "{0[1]}" have to occur.'],
+        lambda text, pair: all(occurrences(word, text) for word in pair),
+        [[first, second] for first in KEYWORDS for second in KEYWORDS if first != second],
+    ),
+    "frequency": Kind(
+        "keyword",
+        ['Use the word "{0[0]}" {0[1]} times or more.', "The word {0[0]} must occur at least {0[1]} times."],
+        lambda text, value: occurrences(value[0], text) >= value[1],
+        [[word, count] for word in KEYWORDS for count in (2, 3, 4)],
+    ),
+    "forbidden": Kind(
+        "forbidden",
+        ['Avoid the words "{0[0]}" and "{0[1]}".', "Neither the word '{0[0]}' nor the word '{0[1]}' may occur."],
+        lambda text, pair: not any(occurrences(word, text) for word in pair),
+        [[first, second] for first in COMMON_WORDS for second in COMMON_WORDS if first != second],
+    ),
+    "most-words": Kind(
+        "length",
+        ["Stay below {} words.", "Use fewer than {} words."],
+        lambda text, count: len(words(text)) < count,
+        [25, 30, 40, 50, 60],
+    ),
+    "least-words": Kind(
+        "length",
+        ["Write {} words or more.", "Your reply needs at least {} words."],
+        lambda text, count: len(words(text)) >= count,
+        [50, 70, 100],
+    ),
+    "most-sentences": Kind(
+        "length",
+        ["Use fewer than {} sentences.", "Keep your reply under {} sentences."],
+        lambda text, count: sentences(text) < count,
+        [3, 4, 5],
+    ),
+    "bullets": Kind(
+        "layout",
+        ["Give exactly {} bullet points, each on a line that begins with '* '.", "Format it as a Markdown list of exactly {} bullets."],
+        lambda text, count: len(re.findall(r"^\s*[*-] ", text, re.MULTILINE)) == count,
+        [2, 3, 4, 5],
+    ),
+    "paragraphs": Kind(
+        "layout",
+        ["Write exactly {} paragraphs, with *** between them.", "Divide it into {} parts, and separate them by the divider ***."],
+        lambda text, count: has_parts(text, "***", count),
+        [2, 3, 4],
+    ),
+    "two-versions": Kind(
+        "layout",
+        ["Write two different versions, with six asterisks (******) between them.", "Offer 2 alternatives, separated only by ******."],
+        lambda text, _: has_parts(text, "******", 2),
+    ),
+    "sections": Kind(
+        "layout",
+        ["Make {} sections, headed Section 1, Section 2 and so on.", "It needs {} parts. Begin each with 'Section' and its number."],
+        lambda text, count: len(re.findall(r"section \d", text, re.IGNORECASE)) == count,
+        [2, 3],
+    ),
+    "json": Kind("layout", ["Reply with valid JSON and nothing else.", "The whole output must be JSON."], lambda text, _: is_json(text)),
+    "title": Kind(
+        "title",
+        ["Add a title between double angle brackets, like <<My Title>>.", "It needs a title in the form <<title>>."],
+        lambda text, _: re.search(r"<<[^\n<>]+>>", text) is not None,
+    ),
+    "highlights": Kind(
+        "markup",
+        ["Emphasize at least {} phrases with asterisks, like *this one*.", "Highlight {} or more parts in Markdown, as in *some words*."],
+        lambda text, count: len(re.findall(r"\*[^\s*][^\n*]*\*", text)) >= count,
+        [1, 2, 3],
+    ),
+    "placeholders": Kind(
+        "markup",
+        ["Leave at least {} blanks in square brackets, like [date].", "Put in {} or more placeholders, such as [city]."],
+        lambda text, count: len(re.findall(r"\[[^\[\]\n]+\]", text)) >= count,
+        [1, 2, 3, 4],
+    ),
+    "postscript": Kind(
+        "end",
+        ["Finish with a postscript that begins with P.S.", "Add a note at the end, marked with P.S."],
+        lambda text, _: re.search(r"\bp\.\s?s\.\s*\S", text, re.IGNORECASE) is not None,
+    ),
+    "ending": Kind(
+        "end",
+        ['Your very last words must be "{}"', "End with this sentence, and write nothing after it: {}"],
+        lambda text, ending: text.strip('"').lower().endswith(ending.lower()),
+        ENDINGS,
+    ),
+    "quotation": Kind(
+        "end",
+        ["Put your whole reply inside double quotation marks.", "Begin and end your reply with a double quote."],
+        lambda text, _: len(text) > 1 and text[0] == text[-1] == '"',
+    ),
+}
+# Kinds of different groups that contradict each other all the same.
+CONFLICTS = [{"json", name} for name in ("no-comma", "postscript", "ending", "quotation")] + [{"ending", "forbidden"}]
+
+
+def draw_kinds(generator: random.Random) -> list[str]:
+    while True:
+        names = generator.sample(sorted(KINDS), generator.choice([1, 1, 1, 2, 2, 3]))
+        if len({KINDS[name].group for name in names}) == len(names) and not any(pair <= set(names) for pair in CONFLICTS):
+            return names
+
+
+def rows(count: int, seed: int) -> Iterator[dict[str, Any]]:
+    generator = random.Random(seed)
+    for _ in range(count):
+        topic = generator.choice(TOPICS)
+        constraints = {name: generator.choice(KINDS[name].values or [None]) for name in draw_kinds(generator)}
+        parts = [generator.choice(KINDS[name].wordings).format(value) for name, value in constraints.items()]
+        parts.insert(generator.choice([0, 0, len(parts)]), generator.choice(REQUESTS).format(topic))
+        yield {"prompt": generator.choice([" ", "\n"]).join(parts), "topic": topic, "constraints": json.dumps(constraints)}
+
+
+def share_met(response: str, topic: str, constraints: dict[str, Any]) -> float:
+    text = response.strip()
+    if len(set(words(text.lower()))) < FEWEST_WORDS or topic not in text.lower():
+        return 0
+    return sum(KINDS[name].holds(text, value) for name, value in constraints.items()) / len(constraints)
+
+
+def reward(completions: list[str], topic: list[str], constraints: list[str], **_: object) -> list[float]:
+    """The share of its constraints that each response meets; it is right if it meets all."""
+    return [share_met(text, word, json.loads(stated)) for text, word, stated in zip(completions, topic, constraints, strict=True)]
