@@ -52,7 +52,11 @@ SIZES = {
 }
 TOKENS, TOKENS_OF_OWN_WEIGHTS = 8, 32
 QUESTIONS = ["What's 12345 + 678?", "  Grüße aus 東京!\n\nनमस्ते 👋🏽", "def f(x):\n\treturn x**2  # I'VE squared it"]
-WEATHER = {"name": "weather", "description": "The weather now.", "parameters": {"type": "object", "properties": {"city": {"type": "string"}}}}
+WEATHER = {
+    "name": "weather",
+    "description": "The weather now.",
+    "parameters": {"type": "object", "properties": {"city": {"type": "string"}}},
+}
 
 
 def tool_conversations() -> list[Conversation]:

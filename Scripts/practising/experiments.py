@@ -89,6 +89,9 @@ class Trial:
         model = ["--model", "last", *store] if self.recipe else ["--model", MODEL, "--precision", "fastest"]
         result = bench.call(self.setting, "eval", "--test", validation, "--responses", responses, *model)
         answered = sorted(read_rows(responses), key=lambda row: row["prompt"])
+        if has_content := SETTINGS[self.setting].has_content:
+            rows = {row["prompt"]: row for row in read_rows(validation)}
+            figures["content"] = "".join(str(int(has_content(row["completion"], rows[row["prompt"]]))) for row in answered)
         return figures | {
             "cutOff": result.get("cutOff", 0),
             "characters": round(sum(len(row["completion"]) for row in answered) / len(answered)),

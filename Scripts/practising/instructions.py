@@ -26,7 +26,9 @@ REQUESTS = [
     "Write a quick social media post on '{}'.",
     "Could you write a short riddle or joke with the word '{}' in it?",
 ]
-KEYWORDS = "bright quiet morning journey secret golden simple together careful ancient surprise balance gentle future patient wonder".split()
+KEYWORDS = (
+    "bright quiet morning journey secret golden simple together careful ancient surprise balance gentle future patient wonder".split()
+)
 COMMON_WORDS = "and with you your very about that this can are from have".split()
 ENDINGS = ["That is all for today.", "What do you think?", "Thanks for reading.", "More on this soon.", "Shall I go on?"]
 # A response with fewer different words, or without its topic, earns nothing: it would be the easiest way to meet most constraints.
@@ -201,6 +203,11 @@ def share_met(response: str, topic: str, constraints: dict[str, Any]) -> float:
     if len(set(words(text.lower()))) < FEWEST_WORDS or topic not in text.lower():
         return 0
     return sum(KINDS[name].holds(text, value) for name, value in constraints.items()) / len(constraints)
+
+
+def meets_constraints(response: str, row: dict[str, Any]) -> bool:
+    """Whether all stated constraints hold, regardless of the topic and the number of words."""
+    return all(KINDS[name].holds(response.strip(), value) for name, value in json.loads(row["constraints"]).items())
 
 
 def reward(completions: list[str], topic: list[str], constraints: list[str], **_: object) -> list[float]:

@@ -40,11 +40,15 @@ def tables(entries: dict[str, Row]) -> str:
         figures = [{key: 100 * share for key, share in entry[measure].items()} for measure in ("greedy", "meanAtK", "passAtK")]
         cells = ["{value:.1f} [{low:.1f}, {high:.1f}]".format(**figure) for figure in figures]
         lines.append(f"| {entry['setting']} | {entry['n']} | {' | '.join(cells)} |")
-    lines += ["", "| trial | n | accuracy | gain | characters | tokens sampled | trained | core-minutes |", "|---|--:|--:|---|--:|--:|--:|--:|"]
+    lines += [
+        "",
+        "| trial | n | accuracy | gain | gain in content | characters | tokens sampled | trained | core-minutes |",
+        "|---|--:|--:|---|---|--:|--:|--:|--:|",
+    ]
     for entry in (entry for entry in entries.values() if "right" in entry):
         right, base = entry["right"], entries.get(f"{entry['setting']}-base")
         cells = [str(len(right)), f"{100 * right.count('1') / len(right):.1f}"]
-        cells.append(gain(right, base["right"]) if base and "recipe" in entry else "")
+        cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
     return "\n".join(lines)

@@ -26,6 +26,8 @@ class Setting:
     make: Callable[[Path], Rows]
     verifier: str
     maximum_tokens: int
+    # Whether a response to a row is right in content, if the verifier also demands a form.
+    has_content: Callable[[str, Row], bool] | None = None
 
     def write(self, data: Path, folder: Path) -> tuple[Path, Path]:
         """Writes the training and the validation file, and returns their paths."""
@@ -65,7 +67,7 @@ def puzzles(_: Path) -> Rows:
 
 
 SETTINGS = {
-    "instructions": Setting(constrained_requests, f"python:{HERE / 'instructions.py'}", 256),
+    "instructions": Setting(constrained_requests, f"python:{HERE / 'instructions.py'}", 256, instructions.meets_constraints),
     "word-problems": Setting(word_problems, "number", 384),
     "programs": Setting(programs, "python-tests", 384),
     "puzzles": Setting(puzzles, f"python:{GYM / 'reward.py'}", 384),
