@@ -23,9 +23,9 @@ struct ImprovementRecord: Sendable, Codable {
         var progress: TimeBudget.Progress?
     }
 
-    /// 7 if it has a `screen`, and 6 for any other new improvement; before that, 4 if it has notes, and 5 if it continues a result or has its own verifier.
+    /// 7 if it has a `screen`, and 6 for any other new improvement.
     ///
-    /// Formats 2 and 3 changed only the job file.
+    /// Older ones have 4 with notes, and 5 if they continue a result or have their own verifier. Formats 2 and 3 changed only the job file.
     var format = 6
     let id: String
     /// Seconds since 1970.

@@ -2,6 +2,7 @@
 
 import Autodidact
 import Composition
+import Randomness
 import Remote
 import RunStore
 import TaskLibrary
@@ -112,18 +113,28 @@ extension PreparedJob {
         let column = job.header.columns.answer ?? job.header.columns.impliedAnswer ?? "answer"
         let isFunction = ProgramName(name).isRewardFunction
         guard isFunction || column != "solution" else { return }
-        let doubtful = job.rows.indices.filter { job.rows[$0].response != nil && (isFunction || job.rows[$0].isAnswerAlone) }
-        let tried = doubtful.prefix(JobTask.triedSolutions).map { job.rows[$0] }
         let verifier = try task(host: host).family.verifier
-        var rejected = 0
-        for row in tried {
-            if case .wrong = await verifier.verdict(on: row.shownAnswer, for: job.problem(of: row)) { rejected += 1 }
+        // Bare answers and solutions are judged apart, since a file may have rows of both sorts.
+        for areAnswers in isFunction ? [true, false] : [true] {
+            let group = job.rows.indices.filter { job.rows[$0].response != nil && job.rows[$0].isAnswerAlone == areAnswers }
+            let tried = group.drawn(JobTask.triedSolutions, key: SeedTree(root: 0)("tried answers")).map { job.rows[$0] }
+            var rejected = 0
+            for row in tried {
+                let problem = job.problem(of: row)
+                let verdict = await FirstVerdict.awaited(tell: host.environment.notify) {
+                    await verifier.verdict(on: row.shownAnswer, for: problem)
+                }
+                // The trial of the verifier, which follows, reports a program that gives no verdict.
+                guard verdict.reward != nil else { return }
+                if !verdict.isCorrect { rejected += 1 }
+            }
+            guard 2 * rejected > tried.count else { continue }
+            let sort = areAnswers ? "answers" : "solutions"
+            withdrawResponses(
+                at: group,
+                note: "the verifier rejects \(rejected) of \(tried.count) sampled \(sort) as responses, so the model does not learn them, "
+                    + "and practises their rows; to teach responses, write ones that it accepts into a column 'solution'")
         }
-        guard 2 * rejected > tried.count else { return }
-        withdrawResponses(
-            at: doubtful,
-            note: "the verifier rejects \(rejected) of the first \(tried.count) answers as responses, so it only gets them as references, "
-                + "and the model practises; to teach responses, write ones that it accepts into a column 'solution'")
     }
 
     /// Reports the notes on the rows, opens the task with so many seconds left, starts its programs, and tries its solutions.

@@ -69,8 +69,11 @@ final class Improver {
         open = try OpenImprovement(
             request, of: prepared, opened: chosen.task, model: model.trained.model, maximumTokens: chosen.tokenLimit, in: try openStore(),
             host: host, watch: watch)
-        open.record.screen = chosen.screen
         if let reason { open.note(reason) }
+        if planner.isScreened {
+            open.record.screen = chosen.screen
+            if let warning = chosen.screen?.warning { open.note(warning) }
+        }
         if isContested {
             let now = watch.seconds
             let seconds = PredictorContest.searchSeconds(limit: request.seconds, leaving: least)

@@ -14,7 +14,7 @@ struct ModelCandidate {
     let task: OpenedTask
     /// The most tokens of a response.
     let tokenLimit: Int
-    /// Nil unless the model is to practise without given solutions.
+    /// Nil unless the job needs practice.
     let screen: PracticeScreen?
     let planner: StagePlanner
 
@@ -41,18 +41,21 @@ struct ModelCandidate {
         var limit = try prepared.fit(to: policy, maximumTokens: request.maximumTokens)
         var task = try await start(prepared, limit, model.backend)
         var screen: PracticeScreen?
+        var practises = false
         if request.screens(prepared.job) {
             let room = request.maximumTokens ?? max(limit, min(Self.practiceTokens, policy.contextLength / 2))
             let roomy = try task.with(maximumTokens: room)
             let found = try await PracticeScreen(of: policy, named: name, on: roomy.family, limit: request.seconds, clock: clock)
             host.environment.notify("\(name) \(found.text).")
             // A model that does not reason loses nothing by learning bare results.
-            if found.reasons || prepared.job.rows.allSatisfy({ $0.response == nil }) { (screen, task, limit) = (found, roomy, room) }
+            practises = found.reasons || prepared.job.rows.allSatisfy { $0.response == nil }
+            if practises { (task, limit) = (roomy, room) }
+            screen = found
         }
-        let costs = try await RowCosts(measuring: policy, on: task, limit: limit, screen: screen, clock: clock)
+        let costs = try await RowCosts(measuring: policy, on: task, limit: limit, screen: practises ? screen : nil, clock: clock)
         var planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
         planner.choosesByValidation = true
-        planner.isScreened = screen != nil
+        planner.isScreened = practises
         (self.name, self.model, self.prepared, self.task) = (name, model, prepared, task)
         (self.screen, self.planner, tokenLimit) = (screen, planner, limit)
     }
@@ -71,28 +74,29 @@ struct ModelCandidate {
         }
         watch = Stopwatch(clock: environment.world.clock, from: before)
         if let unavailable { return (self, "the model is \(name), since \(Self.reasoningModel) cannot be had: \(unavailable)") }
-        let other = try await ModelCandidate(Self.reasoningModel, for: job, request: request, host: host) { prepared, limit, _ in
-            try prepared.task(host: host).with(maximumTokens: limit)
+        let other: ModelCandidate
+        do {
+            other = try await ModelCandidate(Self.reasoningModel, for: job, request: request, host: host) { prepared, limit, _ in
+                try prepared.task(host: host).with(maximumTokens: limit)
+            }
+        } catch let error where !(error is CancellationError) {
+            return (self, "the model is \(name), since \(Self.reasoningModel) cannot take this job: \(error)")
         }
         guard other.planner.leastLimit(spent: watch.seconds) <= request.seconds else {
             return (self, "the model is \(name), since the time is too short for \(other.name) on this machine")
         }
-        let (takesOther, reason) = Self.choose(usual: (name, screen), other: (other.name, other.screen), seconds: request.seconds)
+        guard planner.isScreened || other.planner.isScreened, let screen, let rival = other.screen else {
+            return (self, "the model is \(name), since neither model reasons its way to these results, and the usual one will learn them")
+        }
+        let (takesOther, reason) = Self.choose(usual: screen, other: rival, seconds: request.seconds)
         return (takesOther ? other : self, reason)
     }
 
     /// Whether the other model promises more than the usual one, with the reason for the choice.
-    static func choose(usual: (name: String, screen: PracticeScreen?), other: (name: String, screen: PracticeScreen?), seconds: Double)
-        -> (takesOther: Bool, reason: String)
-    {
-        guard let screen = other.screen, screen.reachable > 0 else {
-            return (false, "the model is \(usual.name), since \(other.name) hardly ever worked its way to a right answer")
-        }
-        let own = usual.screen?.promise(within: seconds) ?? 0
-        let takesOther = screen.promise(within: seconds) > own
-        let rival = usual.screen == nil ? "hardly any" : Figures.percent(own)
-        let figures = "\(Figures.percent(screen.promise(within: seconds))) for \(other.name), and \(rival) for \(usual.name)"
-        return (takesOther, "the model is \(takesOther ? other.name : usual.name): in this time, practice promises \(figures)")
+    static func choose(usual: PracticeScreen, other: PracticeScreen, seconds: Double) -> (takesOther: Bool, reason: String) {
+        let takesOther = other.promise(within: seconds) > usual.promise(within: seconds)
+        let figures = [other, usual].map { "\(Figures.percent($0.promise(within: seconds))) for \($0.model)" }.joined(separator: ", and ")
+        return (takesOther, "the model is \(takesOther ? other.model : usual.model): in this time, practice promises \(figures)")
     }
 }
 

@@ -16,6 +16,8 @@ struct PracticeScreen: Sendable, Hashable, Codable {
     /// The mean tokens of all responses, and of the right ones.
     let tokens: Double, rightTokens: Double
     let secondsPerResponse: Double
+    /// Whether any response was right or earned partial credit.
+    var isRewarded = true
 
     /// The responses to each problem.
     static let samples = 4
@@ -33,6 +35,13 @@ struct PracticeScreen: Sendable, Hashable, Codable {
     /// The accuracy that is expected if half of a time limit goes into sampling.
     func promise(within seconds: Double) -> Double {
         solved + (reachable - solved) * min(1, 0.5 * seconds / max(secondsPerResponse, 1e-9) / Self.responsesToSaturate)
+    }
+
+    /// A note that practice may have nothing to learn from; nil if some response was rewarded.
+    var warning: String? {
+        if isRewarded { return nil }
+        return "none of \(problems * Self.samples) sampled responses earned any reward, and practice learns nothing until some do; stop "
+            + "here unless you know that the check accepts right responses, and add easier rows, partial credit or some solutions"
     }
 
     /// The figures, to follow the model's name in a sentence.
@@ -74,7 +83,8 @@ extension PracticeScreen {
         self.init(
             model: model, problems: groups_P.count, solved: Double(right.count) / responses,
             reachable: Double(groups_P.count { $0.contains(where: \.verdict.isCorrect) }) / Double(max(1, groups_P.count)),
-            tokens: meanTokens(episodes), rightTokens: meanTokens(right), secondsPerResponse: seconds / responses)
+            tokens: meanTokens(episodes), rightTokens: meanTokens(right), secondsPerResponse: seconds / responses,
+            isRewarded: episodes.contains { $0.verdict.reward ?? 0 > 0 })
     }
 }
 

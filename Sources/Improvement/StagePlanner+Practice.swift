@@ -8,36 +8,39 @@ import Systems
 extension StagePlanner {
     /// The share of the time in which bare results are tried.
     private static let trialShare = 0.05
+    /// The share of the gates' time that this trial gets, and the gain that it needs, since it decides how all the rest is spent.
+    static let trialGate = (share: 0.3, gain: "0.05")
 
     /// Whether the next stage tries if learning bare results beats the model's own reasoning.
     func triesResults(after stages: [ImprovementResult.Stage]) -> Bool { isScreened && given > 0 && stages.isEmpty }
 
     /// The next stage, with its share of the time that is left.
     ///
-    /// Bare results are learned briefly, and with all the time if that gains. Otherwise the model practises for as long as it gains.
+    /// Bare results are learned briefly, and with all the time if that clearly gains. Then the methods of practice follow in the order
+    /// of their trials (Scripts/practising/README.md), each until the gate refuses it.
     func screenedCandidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         if triesResults(after: stages) { return (fineTuning(), Self.trialShare) }
-        if given > 0 && stages[0].isPromoted { return stages.count == 1 ? (fineTuning(), 1) : nil }
+        if given > 0 && stages.count == 1 && stages[0].isPromoted { return (fineTuning(), 1) }
         let share = roundShare(of: seconds)
-        let votes = stages.filter { $0.recipe == PseudoLabels.card.slug }
-        let rounds = stages.filter { $0.recipe == Practice.card.slug }
-        // A refusal may be due to the rate or to the noise of few rows, so only the second in a row ends the practice.
-        let refusals = rounds.reversed().prefix { !$0.isPromoted }.count
-        if usesPseudoLabels && votes.allSatisfy(\.isPromoted) && (votes.count < rounds.count || refusals >= 2) {
-            var plan = pseudoLabels(seconds: share * seconds)
-            plan.settings["recipe.replayedPerStep"] = "0"
-            return (plan, share)
-        }
-        return refusals < 2 ? (practice(seconds: share * seconds, rate: refusals == 0 ? 0.3 : 0.15), share) : nil
+        var votes = pseudoLabels(seconds: share * seconds)
+        votes.settings["recipe.replayedPerStep"] = "0"
+        var plans = [reinforcement(), pairs(seconds: share * seconds)]
+        for index in plans.indices { plans[index].settings["recipe.learningRate"] = practiceRate }
+        if usesPseudoLabels { plans.insert(votes, at: 1) }
+        let paying = plans.first { plan in stages.allSatisfy { $0.recipe != plan.recipe || $0.isPromoted } }
+        return paying.map { ($0, share) }
     }
 
-    private func practice(seconds: Double, rate factor: Double) -> StagePlan {
+    /// The rate that was measured on Granite, but no more than that of GRPO on SmolLM2-135M.
+    private var practiceRate: String { rate(min(0.3, 1e-4 / defaults.rate)) }
+
+    private func pairs(seconds: Double) -> StagePlan {
         let rows = batch(within: 8...16, seconds: seconds, perRow: costs.answer + 3 * costs.sample + costs.training)
         return StagePlan(
             recipe: Practice.card.slug, source: "its own right and wrong answers",
             settings: [
                 "recipe.steps": "\(min(CountLimits.repetitions, max(4, 6 * (given + unsolved) / rows)))",
-                "recipe.problemsPerStep": "\(rows)", "recipe.sequencesPerStep": "\(defaults.batch)", "recipe.learningRate": rate(factor),
+                "recipe.problemsPerStep": "\(rows)", "recipe.sequencesPerStep": "\(defaults.batch)",
             ])
     }
 }

@@ -156,9 +156,10 @@ struct StagePlanner: Sendable {
             let selfTeaching = [HardEM.card, RankedDrafts.card, OnlineRFT.card, PseudoLabels.card, GRPO.card, Practice.card].map(\.slug)
             // A slow gate reads few rows, and a tie there would often discard the first round's gain.
             let mayTie = hasSlowGates && !stages.contains(where: \.isSelfTeaching)
-            // Bare results have to gain too, since they end the model's reasoning.
-            if selfTeaching.contains(plan.recipe) && !mayTie || triesResults(after: stages) {
-                plan.settings["gate.minimumImprovement"] = "0.0001"
+            if selfTeaching.contains(plan.recipe) && !mayTie { plan.settings["gate.minimumImprovement"] = "0.0001" }
+            if triesResults(after: stages) {
+                plan.settings["gate.minimumImprovement"] = Self.trialGate.gain
+                plan.evaluation = max(share, Self.trialGate.share) * evaluation
             }
         }
         if continues && plan.recipe == SFT.card.slug { plan.settings.merge(continuation) { $1 } }
@@ -433,7 +434,7 @@ struct StagePlanner: Sendable {
             ])
     }
 
-    private func reinforcement() -> StagePlan {
+    func reinforcement() -> StagePlan {
         StagePlan(
             recipe: GRPO.card.slug, source: "rewards",
             settings: [

@@ -11,7 +11,7 @@ extension CommandLineTests {
                 return [1]
             """
         private static let program = """
-            #!/usr/bin/env python3
+            #!/usr/bin/env -S python3 -I
             import json, sys
             for request in map(json.loads, sys.stdin):
                 assert request["prompt"].startswith(f"arithmetic {request['row']['number']}+") and "note" in request["row"]
@@ -30,7 +30,7 @@ extension CommandLineTests {
                 "rows.jsonl": rows(0..<120).joined(separator: "\n"), "test.jsonl": rows(200..<216).joined(separator: "\n"),
                 "texts.jsonl": rows(0..<120, prompt: "text").joined(separator: "\n"), "rows.csv": table.joined(separator: "\r\n"),
                 "rows.json": "[\n" + rows(0..<120, between: "\r\n  ").joined(separator: ",\n") + "\n]",
-                "reward.py": function, "check.py": program,
+                "reward.py": function, "check.py": program, "token.py": "raise SystemExit('not the standard module')",
             ]
             for (name, text) in files { try Data((text + "\n").utf8).write(to: place.folder.appendingPathComponent(name)) }
             try FileManager.default.setAttributes([.posixPermissions: 0o755], ofItemAtPath: place.folder.path + "/check.py")
@@ -52,6 +52,17 @@ extension CommandLineTests {
                 let outcome = try await Program.run(words.map(String.init), in: place.folder)
                 let result = try JSONSerialization.jsonObject(with: Data(outcome.output.utf8)) as? [String: Any]
                 #expect((result?["greedy"] as? [String: Double])?["value"] == 1, "\(outcome)")
+            }
+        }
+
+        @Test("check accepts a function for which the answers are only references")
+        func references() async throws {
+            try await Workplace.with { place in
+                try Self.prepare(place)
+                let function = "def reward(completions, answer): return [f'boxed {answer[0]}' in completions[0]]"
+                try Data(function.utf8).write(to: place.folder.appendingPathComponent("boxed.py"))
+                let outcome = try await place.run("check", "rows.jsonl", "--verifier", "python:boxed.py")
+                #expect(outcome.code == 0, "\(outcome)")
             }
         }
 

@@ -244,22 +244,22 @@ struct StagePlannerTests {
         #expect(try recipes(of: planner(.preferences, given: 500), promotions: promotions) == ["sft", "dpo"])
     }
 
-    @Test("a screened model practises until two rounds in a row are refused, after bare results have been tried")
+    @Test("a screened model practises by each method until it is refused, after bare results have been tried")
     func screened() throws {
         func recipes(given: Int, unlabelled: Int = 0, _ promotions: [Bool]) throws -> [String] {
             var planner = planner(.numbers, given: given, unsolved: 400 - given, unlabelled: unlabelled)
             planner.choosesByValidation = true
             planner.isScreened = true
             let first = try planner.next(after: [], left: 1_200, gateSpent: 0).get()
-            #expect(first.settings["gate.minimumImprovement"] == "0.0001" && (given == 0 || first.training < 60))
+            #expect(first.settings["gate.minimumImprovement"] == (given == 0 ? "0.0001" : "0.05") && (given == 0 || first.training < 60))
             return try self.recipes(of: planner, promotions: promotions)
         }
-        #expect(try recipes(given: 0, [true, false, true, false, false, true]) == Array(repeating: "practice", count: 5))
-        #expect(try recipes(given: 400, [false, false, false, true]) == ["sft", "practice", "practice"])
-        #expect(try recipes(given: 400, [true, true, true]) == ["sft", "sft"])
+        #expect(try recipes(given: 0, [true, false, true, false, true]) == ["grpo", "grpo", "practice", "practice"])
+        #expect(try recipes(given: 400, [false, false, false, true]) == ["sft", "grpo", "practice"])
+        #expect(try recipes(given: 400, [true, false, true]) == ["sft", "sft", "grpo"])
         #expect(
             try recipes(given: 0, unlabelled: 900, [true, false, false, false, true]) == [
-                "practice", "pseudo-labels", "practice", "practice",
+                "grpo", "grpo", "pseudo-labels", "practice",
             ])
     }
 

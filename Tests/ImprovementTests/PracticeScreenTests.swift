@@ -43,7 +43,14 @@ struct PracticeScreenTests {
     func references(column: String) async throws {
         let prepared = try await job(Self.rows { #", "\#(column)": "\#($0)""# }, accepting: "'boxed' in text")
         #expect(prepared.job.rows.allSatisfy { $0.response == nil && $0.reference?.isEmpty == false } && prepared.job.needsPractice)
-        #expect(prepared.notes.contains { $0.contains("rejects 8 of the first 8 answers as responses") }, "\(prepared.notes)")
+        #expect(prepared.notes.contains { $0.contains("rejects 8 of 8 sampled answers as responses") }, "\(prepared.notes)")
+    }
+
+    @Test("accepted solutions stay beside rejected answers, wherever they stand", arguments: [17..<37, 37..<117])
+    func mixed(solved: Range<Int>) async throws {
+        let rows = Self.rows { #", "answer": \#($0)"# + (solved.contains($0) ? #", "solution": "boxed \#($0)""# : "") }
+        let responses = try await job(rows, accepting: "'boxed' in text").job.rows.compactMap(\.response)
+        #expect(responses == solved.map { "boxed \($0)" })
     }
 
     @Test("a job for a user's program has format 6, and without its columns is the job of an earlier release")
@@ -71,27 +78,20 @@ struct PracticeScreenTests {
             screen
                 == PracticeScreen(
                     model: "m", problems: 2, solved: 0.25, reachable: 0.5, tokens: 15, rightTokens: 30, secondsPerResponse: 0.5))
+        #expect(screen.warning == nil && PracticeScreen(model: "m", [[wrong]], seconds: 1).warning?.contains("any reward") == true)
         #expect(screen.reasons && !PracticeScreen(model: "m", [[episode(.correct, tokens: 3)]], seconds: 1).reasons)
-    }
-
-    private func screen(solved: Double, reachable: Double, seconds: Double) -> PracticeScreen {
-        PracticeScreen(
-            model: "", problems: 48, solved: solved, reachable: reachable, tokens: 100, rightTokens: 90, secondsPerResponse: seconds)
     }
 
     @Test("the model that promises more in the time is chosen, and the usual one at a tie")
     func choice() {
-        let quick = screen(solved: 0.1, reachable: 0.4, seconds: 0.1)
-        let slow = screen(solved: 0.2, reachable: 0.5, seconds: 2)
-        func choose(_ usual: PracticeScreen?, _ other: PracticeScreen?, seconds: Double) -> (takesOther: Bool, reason: String) {
-            ModelCandidate.choose(usual: ("small", usual), other: ("large", other), seconds: seconds)
-        }
-        #expect([300, 1_600, 32_000].map { choose(quick, slow, seconds: $0).takesOther } == [true, false, true])
-        #expect(
-            choose(quick, slow, seconds: 32_000).reason
-                == "the model is large: in this time, practice promises 50.0 % for large, and 40.0 % for small")
-        #expect(!choose(quick, quick, seconds: 600).takesOther && !choose(quick, nil, seconds: 600).takesOther)
-        #expect(choose(nil, slow, seconds: 600).takesOther)
+        let quick = PracticeScreen(
+            model: "small", problems: 48, solved: 0.1, reachable: 0.4, tokens: 9, rightTokens: 9, secondsPerResponse: 0.1)
+        let slow = PracticeScreen(
+            model: "large", problems: 48, solved: 0.2, reachable: 0.5, tokens: 90, rightTokens: 90, secondsPerResponse: 2)
+        let choices = [300, 1_600, 32_000].map { ModelCandidate.choose(usual: quick, other: slow, seconds: $0) }
+        #expect(choices.map(\.takesOther) == [true, false, true])
+        #expect(choices[2].reason == "the model is large: in this time, practice promises 50.0 % for large, and 40.0 % for small")
+        #expect(!ModelCandidate.choose(usual: quick, other: quick, seconds: 600).takesOther)
     }
 
     @Test("a second model is tried only if none is named, and the time allows")
@@ -121,6 +121,6 @@ struct PracticeScreenTests {
         #expect(record.format == 7 && record.screen?.model == "seedling")
         let result = try await ImprovementRequest.resume(
             "last", in: store, environment: RunEnvironment(modelsFolder: Scratch.models, world: world))
-        #expect(!result.stages.isEmpty && result.stages.allSatisfy { $0.recipe == "practice" }, "\(result.text())")
+        #expect(result.stages.first?.recipe == "grpo" && result.after.n > 0, "\(result.text())")
     }
 }

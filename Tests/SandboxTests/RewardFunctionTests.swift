@@ -61,6 +61,12 @@ struct RewardFunctionTests {
         #expect(try await judge(source, row: row, "<think>é</think> so").verdicts == [.correct])
     }
 
+    @Test("reads no request from its standard input")
+    func input() async throws {
+        let source = "import sys\ndef reward(completions): return [sys.stdin.read() == '']"
+        #expect(try await judge(source, "a", "b").verdicts == [.correct, .correct])
+    }
+
     @Test("one of several is chosen by its name")
     func named() async throws {
         let source = "def short(completions): return [0.5]\ndef right(completions): return [1]\n"

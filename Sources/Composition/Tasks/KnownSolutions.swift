@@ -146,6 +146,8 @@ package struct KnownSolutions: Sendable {
         }
         let none = accepted == 0 ? "accepts none of \(counted(tried, "known answer")), so that nothing may be right" : nil
         if card.judge == .program {
+            // A reward function usually takes these texts for references, and asks for a response of another form.
+            if ProgramName(task.rowVerifier.name).isRewardFunction { return nil }
             // A user's program may demand more than the bare answer, so it is faulty only if it accepts nothing.
             let said = refused.feedback.isEmpty ? "" : " (of this row it says: \(refused.feedback.shown))"
             return none.map {

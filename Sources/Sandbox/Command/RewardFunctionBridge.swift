@@ -7,7 +7,9 @@ enum RewardFunctionBridge {
 
     /// The arguments that start it; without a function's name it takes the only reward function of the file.
     static func arguments(file: String, function: String?) -> [String] {
-        ["/usr/bin/env", "python3", "-B", "-c", #"import os; exec(os.environ["AUTODIDACT_REWARD_BRIDGE"])"#, file, function ?? ""]
+        // Python would look for modules in the working folder first, where a file may have the name of a standard one.
+        let start = #"import os, sys; sys.path[:] = filter(None, sys.path); exec(os.environ["AUTODIDACT_REWARD_BRIDGE"])"#
+        return ["/usr/bin/env", "python3", "-B", "-c", start, file, function ?? ""]
     }
 
     private static let source = #"""
@@ -137,8 +139,9 @@ enum RewardFunctionBridge {
 
 
         def main(path: str, name: str) -> None:
-            # The function's own output must not be taken for a verdict.
-            replies = os.fdopen(os.dup(1), "w")
+            # The function and its children must neither read a request nor write a verdict.
+            requests, replies = os.fdopen(os.dup(0), "rb"), os.fdopen(os.dup(1), "w")
+            os.dup2(os.open(os.devnull, os.O_RDONLY), 0)
             os.dup2(2, 1)
             sys.argv = [path]
             loop = asyncio.new_event_loop()
@@ -146,7 +149,7 @@ enum RewardFunctionBridge {
                 module = load(path)
                 function = find_function(module, name)
                 low, high = reward_range(module, function)
-                for line in sys.stdin.buffer:
+                for line in requests:
                     request = json.loads(line)
                     rewards = function(**arguments(request, function))
                     if inspect.isawaitable(rewards):
