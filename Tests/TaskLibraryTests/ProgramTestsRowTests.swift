@@ -34,6 +34,19 @@ struct ProgramTestsRowTests {
     }
 
     @Test(
+        "without a solution, the entry point is the function that nothing else provides",
+        arguments: [
+            ("assert f(1) == 2", "", "f"), ("assert int(f(5, 3)) == 35", "", "f"), ("assert set(f((1, 2))) == set((2, 1))", "", "f"),
+            ("assert (f(1) == 2)", "", "f"), ("assert not (f(1))", "", "f"), ("assert abs(f(1) - 2) < 0.1", "", "f"),
+            ("assert math.isclose(f(1), 2)", "import math", "f"), ("assert isclose(f(1), 2)", "from math import pi, isclose", "f"),
+            ("assert same(f(1), 2)", "def same(a, b): return a == b", "f"), ("assert sum(10, 15) == 6", "", "sum"),
+            ("assert sum(range(3)) == 3", "", "sum"),
+        ])
+    func withoutSolution(assertion: String, setup: String, expected: String) throws {
+        #expect(try tests(#"{"test_list":["\#(assertion)"],"test_setup_code":"\#(setup)"}"#)?.entryPoint == expected)
+    }
+
+    @Test(
         "a row that states no tests gives none",
         arguments: [
             "{}", #"{"prompt":"x"}"#, #"{"test_list":[]}"#, #"{"test_list":["assert 1"]}"#,

@@ -110,7 +110,7 @@ extension ProgramTests {
     /// Our own form has `tests`, text or a list of lines, with `entry_point` and perhaps `setup`, which the tests alone see.
     /// HumanEval has `prompt`, `entry_point` and `test`, a function `check(candidate)`: the prompt is Python, so it precedes the
     /// response, and its helpers are the tests' too. MBPP has `test_list`, assertions, with `test_imports` or `test_setup_code`; the entry
-    /// point is `entry_point` if it is there, else the function that the first assertion calls and `code` defines.
+    /// point is `entry_point` if it is there, else the function that the first assertion calls and `code`, if any, defines.
     init?(row members: [String: JSONNode]) {
         func text(_ name: String) -> String? {
             if case .string(let text)? = members[name] { text } else { nil }
@@ -127,11 +127,11 @@ extension ProgramTests {
         } else if let tests = lines("test_list"), let first = tests.first {
             let defined = Set((text("code") ?? "").matches(of: /(?m)^def\s+(\w+)\s*\(/).map { $0.1 })
             let called = first.matches(of: /([A-Za-z_]\w*)\s*\(/).map { $0.1 }
-            guard let entryPoint = text("entry_point") ?? called.first(where: { defined.isEmpty || defined.contains($0) }).map(String.init)
-            else { return nil }
+            let given = (lines("test_imports") ?? []) + [text("test_setup_code") ?? ""]
+            let tested = defined.isEmpty ? testedFunction(in: first, after: given) : called.first(where: defined.contains)
+            guard let entryPoint = text("entry_point") ?? tested.map(String.init) else { return nil }
             // Tests that use a module without importing it rest on the solution's import.
             let used = Set((tests + [text("test_setup_code") ?? ""]).joined(separator: "\n").matches(of: /([A-Za-z_]\w*)\./).map { $0.1 })
-            let given = (lines("test_imports") ?? []) + [text("test_setup_code") ?? ""]
             let imports = (text("code") ?? "").matches(of: /(?m)^import\s+(\w+)/).filter { used.contains($0.1) }.map { "import \($0.1)" }
             let setup = imports.filter { line in !given.contains { $0.contains(line) } } + given
             self.init(
@@ -140,4 +140,18 @@ extension ProgramTests {
             return nil
         }
     }
+}
+
+/// The function that an assertion tests: the first that neither Python nor the setup provides, or else the first built-in one.
+private func testedFunction(in assertion: String, after setup: [String]) -> Substring? {
+    let keywords: Set<Substring> = ["assert", "not", "and", "or", "in", "is", "if", "else", "for", "lambda"]
+    let builtins = """
+        abs all any bin bool bytearray bytes callable chr complex dict divmod enumerate filter float format frozenset hash hex int \
+        isinstance iter len list map max min next oct ord pow range repr reversed round set slice sorted str sum tuple type zip
+        """.split(separator: " ")
+    let statements = setup.joined(separator: "\n").matches(of: /(?m)^(?:def|class)\s+(\w+)|^from\s+\S+\s+import\s+(.+)/)
+    let provided = statements.flatMap { ($0.1 ?? $0.2 ?? "").matches(of: /\w+/).map(\.0) }
+    let called = assertion.matches(of: /(\.?)([A-Za-z_]\w*)\s*\(/).filter { $0.1.isEmpty }.map { $0.2 }
+    let candidates = called.filter { !keywords.contains($0) && !provided.contains($0) }
+    return candidates.first { !builtins.contains($0) } ?? candidates.first
 }
