@@ -15,6 +15,8 @@ HERE = Path(__file__).resolve().parent
 GYM = HERE.parents[1] / "Examples/ReasoningGym"
 VALIDATION_ROWS = 200
 PUZZLES = ["leg_counting:max_animals=4", "letter_counting", "number_sequence", "products"]
+# The tests of these tasks of MBPP use a class or a module that only the reference solution provides.
+UNFIT_TASKS = {596, 601, 927}
 
 Rows = tuple[list[Row], list[Row]]
 
@@ -58,6 +60,7 @@ def word_problems(data: Path) -> Rows:
 def programs(data: Path) -> Rows:
     """MBPP's own training and validation tasks, without their solutions."""
     rows = [{key: row[key] for key in ("task_id", "text", "test_list", "test_setup_code")} for row in read_rows(data / "mbpp.jsonl")]
+    rows = [row for row in rows if row["task_id"] not in UNFIT_TASKS]
     return [row for row in rows if row["task_id"] > 600], [row for row in rows if 510 < row["task_id"] <= 600]
 
 
