@@ -99,26 +99,27 @@ class Trial:
         }
 
 
-# Each method samples 640 responses.
+# The recipe of each method, and the settings with which one of its steps samples 32 responses.
 METHODS = {
-    "pairs": ("practice", "steps=20 problemsPerStep=8"),
-    "best": ("practice", "steps=20 problemsPerStep=8 negativeWeight=0"),
-    "rft": ("online-rft", "steps=20 problemsPerStep=4"),
-    "grpo": ("grpo", "steps=20 problemsPerStep=4"),
+    "pairs": ("practice", "problemsPerStep=8"),
+    "best": ("practice", "problemsPerStep=8 negativeWeight=0"),
+    "rft": ("online-rft", "problemsPerStep=4"),
+    "grpo": ("grpo", "problemsPerStep=4"),
 }
+RESPONSES_PER_STEP = 32
 
 
-def trial(setting: str, method: str, rate: float) -> Trial:
+def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial:
     recipe, changes = METHODS[method]
     written = f"{rate:.0e}".replace("e-0", "e-")
-    return Trial(setting, f"{method}-{written}", recipe, f"{changes} learningRate={written}")
+    label = f"{method}-{written}" + ("" if responses == 640 else f"-{responses}")
+    return Trial(setting, label, recipe, f"steps={responses // RESPONSES_PER_STEP} {changes} learningRate={written}")
 
 
 QUEUE: list[Screen | Trial] = [
     *(Screen(setting) for setting in SETTINGS),
     *(Trial(setting, "base") for setting in SETTINGS),
-    *(trial("instructions", method, 3e-5) for method in METHODS),
-    trial("instructions", "best", 3e-4),
-    *(trial("instructions", method, rate) for method in METHODS for rate in (1e-5, 1e-4)),
-    *(trial(setting, method, 3e-5) for setting in ("puzzles", "programs", "word-problems") for method in METHODS),
+    *(trial("instructions", method, 3e-5, responses=3200) for method in METHODS),
+    *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),
+    *(trial("instructions", method, rate, responses=3200) for method in METHODS for rate in (1e-5, 1e-4)),
 ]

@@ -31,8 +31,10 @@ KEYWORDS = (
 )
 COMMON_WORDS = "and with you your very about that this can are from have".split()
 ENDINGS = ["That is all for today.", "What do you think?", "Thanks for reading.", "More on this soon.", "Shall I go on?"]
-# A response with fewer different words, or without its topic, earns nothing: it would be the easiest way to meet most constraints.
-FEWEST_WORDS = 12
+# A response with fewer different words outside its title earns nothing: it would be the easiest way to meet most constraints.
+FEWEST_WORDS = 6
+# A response loops if more than this share of its 4-grams repeat an earlier one.
+MOST_REPEATED = 0.3
 
 
 def words(text: str) -> list[str]:
@@ -45,6 +47,12 @@ def occurrences(word: str, text: str) -> int:
 
 def sentences(text: str) -> int:
     return sum(1 for part in re.split(r"[.!?]+(?:\s|$)", text) if re.search(r"[A-Za-z]{2}", part))
+
+
+def loops(text: str) -> bool:
+    found = words(text.lower())
+    grams = [tuple(found[start : start + 4]) for start in range(len(found) - 3)]
+    return len(grams) - len(set(grams)) > MOST_REPEATED * len(grams)
 
 
 def has_parts(text: str, separator: str, count: int) -> bool:
@@ -200,14 +208,16 @@ def rows(count: int, seed: int) -> Iterator[dict[str, Any]]:
 
 def share_met(response: str, topic: str, constraints: dict[str, Any]) -> float:
     text = response.strip()
-    if len(set(words(text.lower()))) < FEWEST_WORDS or topic not in text.lower():
+    body = re.sub(r"<<[^\n<>]+>>", "", text.lower())
+    if len(set(words(body))) < FEWEST_WORDS or topic not in text.lower() or loops(text):
         return 0
     return sum(KINDS[name].holds(text, value) for name, value in constraints.items()) / len(constraints)
 
 
 def meets_constraints(response: str, row: dict[str, Any]) -> bool:
-    """Whether all stated constraints hold, regardless of the topic and the number of words."""
-    return all(KINDS[name].holds(response.strip(), value) for name, value in json.loads(row["constraints"]).items())
+    """Whether all stated constraints hold without a loop, regardless of the topic and the number of words."""
+    constraints = json.loads(row["constraints"])
+    return not loops(response) and all(KINDS[name].holds(response.strip(), value) for name, value in constraints.items())
 
 
 def reward(completions: list[str], topic: list[str], constraints: list[str], **_: object) -> list[float]:
