@@ -90,9 +90,8 @@ final class Improver {
         try await open.restartPrograms(backend: model.backend)
         let costs = try await RowCosts(
             measuring: model.trained.policy, on: open.task, limit: record.maximumTokens, screen: record.screen, clock: clock)
-        planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, limit: record.request.seconds)
+        planner = StagePlanner(open.job.job, defaults: model.defaults, costs: costs, screen: record.screen, limit: record.request.seconds)
         planner.choosesByValidation = record.choosesByValidation
-        planner.isScreened = record.screen != nil
         if isResumed { open.resumeClock() }
     }
 

@@ -41,21 +41,19 @@ struct ModelCandidate {
         var limit = try prepared.fit(to: policy, maximumTokens: request.maximumTokens)
         var task = try await start(prepared, limit, model.backend)
         var screen: PracticeScreen?
-        var practises = false
+        var practised: PracticeScreen?
         if request.screens(prepared.job) {
             let room = request.maximumTokens ?? max(limit, min(Self.practiceTokens, policy.contextLength / 2))
             let roomy = try task.with(maximumTokens: room)
             let found = try await PracticeScreen(of: policy, named: name, on: roomy.family, limit: request.seconds, clock: clock)
             host.environment.notify("\(name) \(found.text).")
             // A model that does not reason loses nothing by learning bare results.
-            practises = found.reasons || prepared.job.rows.allSatisfy { $0.response == nil }
-            if practises { (task, limit) = (roomy, room) }
+            if found.reasons || prepared.job.rows.allSatisfy({ $0.response == nil }) { (task, limit, practised) = (roomy, room, found) }
             screen = found
         }
-        let costs = try await RowCosts(measuring: policy, on: task, limit: limit, screen: practises ? screen : nil, clock: clock)
-        var planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, limit: request.seconds)
+        let costs = try await RowCosts(measuring: policy, on: task, limit: limit, screen: practised, clock: clock)
+        var planner = StagePlanner(prepared.job, defaults: model.defaults, costs: costs, screen: practised, limit: request.seconds)
         planner.choosesByValidation = true
-        planner.isScreened = practises
         (self.name, self.model, self.prepared, self.task) = (name, model, prepared, task)
         (self.screen, self.planner, tokenLimit) = (screen, planner, limit)
     }

@@ -22,11 +22,12 @@ extension StagePlanner {
         if triesResults(after: stages) { return (fineTuning(), Self.trialShare) }
         if given > 0 && stages.count == 1 && stages[0].isPromoted { return (fineTuning(), 1) }
         let share = roundShare(of: seconds)
-        var votes = pseudoLabels(seconds: share * seconds)
-        votes.settings["recipe.replayedPerStep"] = "0"
         var plans = [reinforcement(), pairs(seconds: share * seconds)]
         for index in plans.indices { plans[index].settings["recipe.learningRate"] = practiceRate }
-        if usesPseudoLabels { plans.insert(votes, at: 1) }
+        if usesPseudoLabels {
+            plans.insert(pseudoLabels(seconds: share * seconds), at: 1)
+            plans[1].settings["recipe.replayedPerStep"] = "0"
+        }
         let paying = plans.first { plan in stages.allSatisfy { $0.recipe != plan.recipe || $0.isPromoted } }
         return paying.map { ($0, share) }
     }

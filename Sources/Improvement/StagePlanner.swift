@@ -456,8 +456,8 @@ struct StagePlanner: Sendable {
 }
 
 extension StagePlanner {
-    /// The planner for a job.
-    init(_ job: Job, defaults: TrainingDefaults, costs: RowCosts, limit: Double) {
+    /// The planner for a job; `screen` is nil unless the model practises by it.
+    init(_ job: Job, defaults: TrainingDefaults, costs: RowCosts, screen: PracticeScreen?, limit: Double) {
         let train = job.answered(.train), given = train.count { $0.response != nil }
         let unlabelled = job.rows.count { $0.reference == nil }
         self.init(
@@ -468,7 +468,7 @@ extension StagePlanner {
             isSearchable: job.header.harness == nil && job.header.verifier == nil
                 && (job.header.kind == .calculations || job.header.kind == .queries && given > 0),
             restatesPrompts: unlabelled > 0 && job.restatesPrompts, rehearsed: train.count { $0.response != nil && $0.isOld == true },
-            alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) })
+            alternatives: train.reduce(0) { $0 + max(0, $1.responses.count - 1) }, isScreened: screen != nil)
     }
 }
 

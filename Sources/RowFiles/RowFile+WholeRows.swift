@@ -6,10 +6,10 @@ extension RowFile {
     /// Each has all columns of the file, with null for those that it lacks. Members keep their order and numbers their digits, unless
     /// the row's JSON had to be repaired. A row that cannot be read is left out, since the reader of the file reports it.
     package var wholeRows: [Int: String] {
-        let columns = rows.reduce(into: Set<String>()) { names, row in names.formUnion((try? row.members()).map { Array($0.keys) } ?? []) }
+        let read = rows.compactMap { row in (try? row.members()).map { (row: row, members: $0) } }.filter { !$0.members.isEmpty }
+        let columns = read.reduce(into: Set<String>()) { $0.formUnion($1.members.keys) }
         var texts: [Int: String] = [:]
-        for row in rows {
-            guard let members = try? row.members(), !members.isEmpty else { continue }
+        for (row, members) in read {
             // In valid JSON a line break can only stand between tokens.
             let written = String(decoding: row.json.filter { $0 != UInt8(ascii: "\n") && $0 != UInt8(ascii: "\r") }, as: UTF8.self)
             let isIntact = (try? JSONNode.read(written, keepsNumbers: true))?.hasKeys(Set(members.keys)) == true

@@ -22,8 +22,7 @@ public struct AdapterSettings: Sendable, Hashable, Codable {
     /// The linear layers that can be named, as checkpoints name them.
     public static let layers = [
         "q_proj", "k_proj", "v_proj", "o_proj", "gate_proj", "up_proj", "down_proj", "lm_head", "c_attn", "input_linear", "in_proj_qkv",
-        "in_proj_z",
-        "in_proj_b", "in_proj_a", "out_proj",
+        "in_proj_z", "in_proj_b", "in_proj_a", "out_proj",
     ]
     /// The largest rank that is accepted.
     public static let largestRank = 4_096

@@ -19,9 +19,3 @@ package struct ProgramName: Sendable, Hashable, CustomStringConvertible {
 
     package var description: String { (isRewardFunction ? Self.pythonMark : "") + path + (function.map { ":" + $0 } ?? "") }
 }
-
-/// A verifier that is given the whole row of a problem, with all its columns.
-package protocol RowReadingVerifier: Verifier {
-    /// The same verifier for these rows, each a JSON object on one line.
-    func reading(_ rows: [Problem.ID: String]) -> any Verifier
-}

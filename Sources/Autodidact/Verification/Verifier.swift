@@ -35,6 +35,12 @@ extension Verifier {
     public var isGraded: Bool? { nil }
 }
 
+/// A verifier that is given the whole row of a problem, with all its columns.
+package protocol RowReadingVerifier: Verifier {
+    /// The same verifier for these rows, each a JSON object on one line.
+    func reading(_ rows: [Problem.ID: String]) -> any Verifier
+}
+
 /// An error that ends the work because a verifier no longer matches its version.
 public enum VerifierError: Error, Hashable, Sendable, CustomStringConvertible {
     /// Its program file has changed since the work began; both values are SHA-256 in hexadecimal.

@@ -17,8 +17,6 @@ package struct TrainingDefaults: Sendable, Hashable {
     static let local = ["training.sharesPrefixes": "true"]
     /// Below this number of weights an adapter saves nothing, and all weights are trained.
     package static let smallestAdapted = 1 << 24
-    /// The factor for Granite, which a step moves much further; Scripts/practising/README.md has the measurements.
-    private static let graniteRateFactor = 0.14
     /// The settings by which greedy answers on the held-out rows choose a candidate; a few rows could not prove its gain.
     package static let choice = ["gate.confidence": "0.5", "evaluation.temperature": "0", "evaluation.samplesPerProblem": "1"]
 
@@ -40,7 +38,7 @@ package struct TrainingDefaults: Sendable, Hashable {
         let width = Double(embedded.model.transformer.architecture.width)
         // The form is that of the Tinker cookbook's rule for LoRA, with an exponent between those that it gives for Llama and Qwen.
         let usual = hasAdapter ? 5e-4 * pow(2_000 / width, 0.55) : 1e-3
-        let rate = embedded.model.configuration.modelType.hasPrefix("granite") ? usual * Self.graniteRateFactor : usual
+        let rate = usual * embedded.model.configuration.learningRateFactor
         self.init(settings: (hasAdapter ? Self.adapter : [:]).merging(Self.local) { $1 }, rate: rate, batch: 8)
     }
 }

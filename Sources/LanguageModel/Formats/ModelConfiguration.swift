@@ -12,6 +12,8 @@ public struct ModelConfiguration: Hashable, Sendable {
 
     /// The family of the architecture.
     let family: ModelFamily
+    /// The factor of the usual learning rates that suits the model's family.
+    package var learningRateFactor: Double { family.learningRateFactor }
     /// Rows of the embedding table; may exceed the tokenizer's vocabulary if a table is padded.
     public let vocabularySize: Int
     /// Width of the residual stream.

@@ -59,6 +59,8 @@ struct ModelFamily: Hashable, Sendable {
     var padTokenID: Int32?
     /// The family's own names for fields that most families name differently.
     var fieldNames: [ModelConfiguration.Key: ModelConfiguration.Key] = [:]
+    /// The factor of the usual learning rates; Scripts/practising/README.md has the measurements for Granite.
+    var learningRateFactor = 1.0
 
     /// The name of a field in its files.
     func field(_ key: ModelConfiguration.Key) -> ModelConfiguration.Key { fieldNames[key] ?? key }
@@ -153,10 +155,10 @@ struct ModelFamily: Hashable, Sendable {
     /// Granite 3, dense, and every dense Granite that is read from a GGUF file.
     static let granite = ModelFamily(
         modelType: "granite", className: "GraniteForCausalLM", multipliers: Multipliers(), mayBiasAttention: true,
-        mayBiasFeedForward: true, maxPositions: 2048, bosTokenID: 1, eosTokenIDs: [2])
+        mayBiasFeedForward: true, maxPositions: 2048, bosTokenID: 1, eosTokenIDs: [2], learningRateFactor: 0.14)
     /// Granite 4.0, dense: neither Mamba blocks nor experts, in spite of its `model_type`.
     static let granite4 = ModelFamily(
         modelType: "granitemoehybrid", className: "GraniteMoeHybridForCausalLM", multipliers: Multipliers(), checkpointStyle: .granite,
         mayBiasAttention: true, maxPositions: 2048, bosTokenID: 1, eosTokenIDs: [2],
-        fieldNames: [.intermediateSize: .sharedIntermediateSize])
+        fieldNames: [.intermediateSize: .sharedIntermediateSize], learningRateFactor: granite.learningRateFactor)
 }

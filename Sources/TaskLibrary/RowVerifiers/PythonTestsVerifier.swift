@@ -126,9 +126,10 @@ extension ProgramTests {
             self.init(entryPoint: entryPoint, prelude: prompt, setup: prompt, tests: test)
         } else if let tests = lines("test_list"), let first = tests.first {
             let defined = Set((text("code") ?? "").matches(of: /(?m)^def\s+(\w+)\s*\(/).map { $0.1 })
-            let called = first.matches(of: /([A-Za-z_]\w*)\s*\(/).map { $0.1 }
+            let calls = first.matches(of: /(\.?)([A-Za-z_]\w*)\s*\(/).map { (name: $0.2, isMethod: !$0.1.isEmpty) }
             let given = (lines("test_imports") ?? []) + [text("test_setup_code") ?? ""]
-            let tested = defined.isEmpty ? testedFunction(in: first, after: given) : called.first(where: defined.contains)
+            let functions = calls.filter { !$0.isMethod }.map(\.name)
+            let tested = defined.isEmpty ? testedFunction(among: functions, after: given) : calls.map(\.name).first(where: defined.contains)
             guard let entryPoint = text("entry_point") ?? tested.map(String.init) else { return nil }
             // Tests that use a module without importing it rest on the solution's import.
             let used = Set((tests + [text("test_setup_code") ?? ""]).joined(separator: "\n").matches(of: /([A-Za-z_]\w*)\./).map { $0.1 })
@@ -142,8 +143,8 @@ extension ProgramTests {
     }
 }
 
-/// The function that an assertion tests: the first that neither Python nor the setup provides, or else the first built-in one.
-private func testedFunction(in assertion: String, after setup: [String]) -> Substring? {
+/// The tested one of the functions that an assertion calls: the first that neither Python nor the setup provides, or else a built-in one.
+private func testedFunction(among called: [Substring], after setup: [String]) -> Substring? {
     let keywords: Set<Substring> = ["assert", "not", "and", "or", "in", "is", "if", "else", "for", "lambda"]
     let builtins = """
         abs all any bin bool bytearray bytes callable chr complex dict divmod enumerate filter float format frozenset hash hex int \
@@ -151,7 +152,6 @@ private func testedFunction(in assertion: String, after setup: [String]) -> Subs
         """.split(separator: " ")
     let statements = setup.joined(separator: "\n").matches(of: /(?m)^(?:def|class)\s+(\w+)|^from\s+\S+\s+import\s+(.+)/)
     let provided = statements.flatMap { ($0.1 ?? $0.2 ?? "").matches(of: /\w+/).map(\.0) }
-    let called = assertion.matches(of: /(\.?)([A-Za-z_]\w*)\s*\(/).filter { $0.1.isEmpty }.map { $0.2 }
     let candidates = called.filter { !keywords.contains($0) && !provided.contains($0) }
     return candidates.first { !builtins.contains($0) } ?? candidates.first
 }
