@@ -224,6 +224,9 @@ package struct JobReader {
                 "\(counted(splits.testTwins, "test row")) equal a row of \(file.name) but for case, spacing or punctuation; those twins "
                     + "are not trained on")
         }
+        notes += splits.notes { [testName] row in
+            file.unit.place(row.line, in: row.file ?? (row.split == .sealed ? testName : nil) ?? file.name)
+        }
         guard isTrained else { return }
         if splits.keepsPassages { notes.append("rows on the same passage stay in one split") }
         if let first = splits.untestedLabels.first {
@@ -246,7 +249,9 @@ package struct JobReader {
 
     /// Makes these rows and the rehearsed ones those of the job.
     private mutating func split(_ rows: [Job.Row], test: [Job.Row]?, marks: SplitMarks = SplitMarks()) -> JobSplits {
-        let splits = JobSplits(withRehearsed(rows), test: test, header: job.header, marks: marks, known: options.known)
+        let purpose: JobSplits.Purpose =
+            options.areGoals || job.header.harness != nil ? .playing : options.isTestOnly ? .testing : .training
+        let splits = JobSplits(withRehearsed(rows), test: test, header: job.header, marks: marks, known: options.known, purpose: purpose)
         job.rows = splits.rows
         if splits.trainedTestRows > 0 {
             notes.append("\(counted(splits.trainedTestRows, "test row")) left out that the model was trained on")

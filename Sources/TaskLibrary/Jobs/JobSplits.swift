@@ -1,11 +1,20 @@
 import Autodidact
 import Texts
 
-/// Divides a job's rows into training, held-out and sealed rows, so that no prompt meets its twin in another split.
+/// Divides a job's rows into training, held-out and sealed rows, so that no prompt meets a twin or a near copy in another split.
 ///
 /// Twins are prompts that differ in case, spacing or punctuation only, or in the system message. The order comes from a hash
-/// of the prompt, not from the file.
+/// of the prompt, not from the file. Twins and near copies count once among the held-out and the sealed rows.
 struct JobSplits {
+    /// The use of a file's rows.
+    enum Purpose {
+        case training
+        /// All rows are measured on, whatever their splits.
+        case testing
+        /// The rows are goals, whose episodes may differ even if their prompts are alike.
+        case playing
+    }
+
     /// The rows with their splits; each prompt occurs once.
     private(set) var rows: [Job.Row] = []
     /// Rows that give another answer than an earlier twin or than the equal row that counts, with that row.
@@ -22,6 +31,12 @@ struct JobSplits {
     private(set) var keepsPassages = false
     /// The labels of training rows that no test row has, if the test rows are from the same file.
     private(set) var untestedLabels: [String] = []
+    /// How many test prompts from the same file have a label that no training row has.
+    private var unlearnable = 0
+    /// The measured rows that were left out because a twin or a near copy counts in their place.
+    private var copies: [Job.Row] = []
+    /// The test rows that have a near copy among the training rows.
+    private var leaks: [Job.Row] = []
 
     /// The fewest equal rows whose answer outvotes that of the last, which is otherwise taken for a correction.
     static let fewestToOutvote = 3
@@ -36,7 +51,7 @@ struct JobSplits {
     /// Splits the rows of a file; `test` holds those of a test file, which are the sealed split then.
     ///
     /// - Parameter known: The model's earlier rows, which keep their splits.
-    init(_ all: [Job.Row], test: [Job.Row]?, header: Job.Header, marks: SplitMarks, known: KnownRows) {
+    init(_ all: [Job.Row], test: [Job.Row]?, header: Job.Header, marks: SplitMarks, known: KnownRows, purpose: Purpose) {
         let offered = unique(test ?? [], in: header, notingContradictions: false).filter { $0.reference != nil }
         var sealed = offered.filter { known.split(ofTwin: $0.twin) != .train }
         trainedTestRows = offered.count - sealed.count
@@ -62,10 +77,17 @@ struct JobSplits {
             if let split = marks.stated[row.line], stated[row.twin] != .sealed { stated[row.twin] = split }
         }
         for index in ordered.indices where !stated.isEmpty && splits[index] == nil { splits[index] = stated[ordered[index][0].twin] }
-        let answered = ordered.indices.filter {
+        let measurable = ordered.indices.filter {
             ordered[$0].contains { $0.reference != nil }
                 && !ordered[$0].contains { openings.contains($0.prompt) || $0.file == nil && marks.written.contains($0.line) }
         }
+        let testPrompts = Dictionary(grouping: sealed, by: \.twin).values.sorted { $0[0].line < $1[0].line }
+        let alike =
+            purpose == .playing ? CopyGroups(distinct: ordered.count + testPrompts.count) : CopyGroups(ordered + testPrompts, in: header)
+        // With fewer different prompts nothing could be measured, so their copies are only reported.
+        let joined = purpose == .testing || alike.count(among: measurable) >= Self.fewestRows ? alike : CopyGroups(distinct: ordered.count)
+        let leaders = joined.leaders(settled: splits, measurable: Set(measurable))
+        let answered = measurable.filter { leaders[$0] == $0 }
         let fresh = answered.filter { splits[$0] == nil }
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
         let resultsOnly = fresh.filter { ordered[$0].allSatisfy { $0.response == nil } }
@@ -88,10 +110,18 @@ struct JobSplits {
         let candidates = resultsOnly.count >= 2 * (heldOutCount + sealedCount) ? resultsOnly : fresh
         let draw = SplitDraw(units, candidates: candidates, heldOut: heldOutCount, sealed: sealedCount)
         keepsPassages = draw.keepsPassages
-        if test == nil {
-            untestedLabels = Set(units.flatMap(\.labels)).subtracting(draw.units.filter { $0.split == .sealed }.flatMap(\.labels)).sorted()
+        let drawn = ordered.indices.map { index -> Split in
+            let follows = !marks.isFromColumn || splits[leaders[index]] == nil
+            return draw.units[index].split ?? (follows ? draw.units[leaders[index]].split : nil) ?? .train
         }
-        for (index, split) in draw.units.map({ $0.split ?? Split.train }).enumerated() {
+        // Leaders come first, so that they count in place of their copies.
+        let ranked = ordered.indices.filter { leaders[$0] == $0 } + ordered.indices.filter { leaders[$0] != $0 }
+        let members: [Split: [Int]] = Dictionary(grouping: ranked) { drawn[$0] }
+        let (trained, ownTest) = (members[.train] ?? [], members[.sealed] ?? [])
+        if test == nil && purpose != .testing {
+            noteLabels(of: joined.firsts(among: ownTest).map { units[$0].labels }, trained: trained.map { units[$0].labels })
+        }
+        for (index, split) in drawn.enumerated() {
             if split != .train { ordered[index].removeAll { $0.reference == nil } }
             if split == .sealed && test != nil {
                 replacedTestRows += ordered[index].count
@@ -99,8 +129,52 @@ struct JobSplits {
             }
             for twin in ordered[index].indices { ordered[index][twin].split = split }
         }
-        rows = ordered.joined().sorted { $0.line < $1.line } + sealed
+        let fileTest = Array(ordered.count..<ordered.count + testPrompts.count)
+        var prompts = ordered + testPrompts
+        if purpose == .testing && test == nil {
+            countOnce(ranked.filter { prompts[$0].allSatisfy { $0.reference != nil } }, of: &prompts, by: alike)
+        } else if purpose != .playing {
+            for measured in [members[.heldOut] ?? [], ownTest] { countOnce(measured, of: &prompts, by: joined) }
+            countOnce(fileTest, of: &prompts, by: alike)
+            if purpose == .training { leaks = alike.those(ownTest + fileTest, copying: trained).flatMap { prompts[$0] } }
+        }
+        rows = [prompts[..<ordered.count], prompts[ordered.count...]].flatMap { part in part.joined().sorted { $0.line < $1.line } }
         contradictions.sort { $0.row.line < $1.row.line }
+    }
+
+    /// Remarks on near copies, and on labels that only the test has; `place` names a row's file and line.
+    func notes(place: (Job.Row) -> String) -> [String] {
+        var notes: [String] = []
+        if let first = copies.min(by: { $0.line < $1.line }) {
+            notes.append(
+                "\(counted(copies.count, "near duplicate")) of other measured rows left out, so that each counts once (\(place(first)))")
+        }
+        if let first = leaks.min(by: { $0.line < $1.line }) {
+            notes.append(
+                "training has a near duplicate of \(counted(leaks.count, "test row")) (\(place(first))), so the figures can look better "
+                    + "than they are")
+        }
+        if unlearnable > 0 {
+            notes.append("no training row has the label of \(counted(unlearnable, "test row")); new rows will have such labels as often")
+        }
+        return notes
+    }
+
+    /// Keeps one row for each group of twins and near copies among some prompts.
+    private mutating func countOnce(_ indices: [Int], of prompts: inout [[Job.Row]], by groups: CopyGroups) {
+        let firsts = Set(groups.firsts(among: indices))
+        for index in indices {
+            let kept = firsts.contains(index) ? CopyGroups.distinct(among: prompts[index]) : []
+            if kept.count < prompts[index].count { copies += prompts[index].filter { !kept.contains($0) } }
+            prompts[index] = kept
+        }
+    }
+
+    /// Records the labels that only training has, and the test prompts with a label that it lacks.
+    private mutating func noteLabels(of tested: [[String]], trained: [[String]]) {
+        let learned = Set(trained.joined())
+        untestedLabels = learned.subtracting(tested.joined()).sorted()
+        unlearnable = tested.count { !learned.isSuperset(of: $0) }
     }
 
     /// The held-out and the sealed rows of a file with so many answers, if none has a twin.

@@ -1,6 +1,8 @@
 import Autodidact
 
 /// The choice of held-out and sealed rows: at random, by whole passages, or stratified by label.
+///
+/// A drawn row stays even if no training row has its label, since new rows have such labels as often.
 struct SplitDraw {
     /// A prompt with its twins, which share a split.
     struct Unit {
@@ -43,7 +45,6 @@ struct SplitDraw {
             if isSkewed(.heldOut, size: heldOut) || isSkewed(.sealed, size: sealed) { stratify(heldOut: heldOut, sealed: sealed) }
         }
         if heldOut > 0 { holdOutMissingLabels(from: groups) }
-        trainOnEveryLabel()
     }
 
     private func labelCounts(of indices: [Int]) -> [String: Int] {
@@ -104,24 +105,6 @@ struct SplitDraw {
             for index in group { units[index].split = .heldOut }
             present.formUnion(moved.keys)
             for (label, count) in moved { trained[label, default: 0] -= count }
-        }
-    }
-
-    /// Exchanges each drawn unit with a label that training lacks for one that training can spare.
-    private mutating func trainOnEveryLabel() {
-        var trained = labelCounts(in: .train)
-        for split in [Split.heldOut, Split.sealed] {
-            for index in candidates where units[index].split == split {
-                guard units[index].labels.contains(where: { trained[$0] == nil }) else { continue }
-                let spare = candidates.first { other in
-                    units[other].split == nil && units[other].labels.allSatisfy { trained[$0, default: 0] > 1 }
-                }
-                guard let spare else { return }
-                units[index].split = nil
-                units[spare].split = split
-                for label in units[index].labels { trained[label, default: 0] += 1 }
-                for label in units[spare].labels { trained[label, default: 0] -= 1 }
-            }
         }
     }
 }

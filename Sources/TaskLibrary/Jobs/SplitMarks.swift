@@ -7,6 +7,8 @@ struct SplitMarks {
     private(set) var written: Set<Int> = []
     /// The rows that the column `split` marks for validation or for the test.
     private(set) var stated: [Int: Split] = [:]
+    /// Whether that column has stated them, and so has marked the other rows for training.
+    private(set) var isFromColumn = false
     /// The digests of the passages that questions are about.
     private(set) var passages: [Int: String] = [:]
     /// Remarks for the user.
@@ -63,6 +65,7 @@ struct SplitMarks {
             return
         }
         stated = hasTestFile ? measured.mapValues { _ in Split.heldOut } : measured
+        isFromColumn = true
         let tested = stated.values.count { $0 == .sealed }
         var note = "the column 'split' holds out \(counted(stated.count - tested, "row"))"
         note += hasTestFile ? ", and the test file is the test" : ", and gives \(tested) to the test"

@@ -42,19 +42,21 @@ extension JSONLTask {
         problems.map(\.problem).filter { $0.split == split && (levels.isEmpty || levels.contains($0.level)) }
     }
 
-    /// Problems whose prompts differ in case, white space and punctuation alone, or with one answer in their system message.
+    /// Problems whose prompts differ in case, white space and punctuation alone, or with one answer in their system message or a few words.
     ///
     /// Prompts that differ in white space alone lie in one split; case and punctuation are not looked at by that, since records of runs
     /// rest on it. Points and commas between digits are kept, as are all signs of calculation.
     public var likenesses: [Likeness] {
         var first: [String: (line: Int, split: Split)] = [:]
         let hasConversations = problems.contains { $0.problem.conversation != nil }
-        let allKeys = problems[...].concurrentMap { _, problem in
+        let groups = NearCopies(problems.map { ($0.problem.conversation?.dialogue ?? $0.problem.prompt, $0.problem.reference) }).groups
+        let textKeys = problems[...].concurrentMap { _, problem in
             var keys = [Self.folded(problem.prompt)]
             // Under another system message, a question with another answer is another problem.
             if hasConversations { keys.append(Self.folded(problem.conversation?.dialogue ?? problem.prompt) + "\u{0}" + problem.reference) }
             return keys
         }
+        let allKeys = zip(textKeys, groups).map { $0 + ["\u{1}\($1)"] }
         return zip(problems, allKeys).compactMap { row, keys in
             let (line, problem) = row
             let known = keys.lazy.compactMap { first[$0] }.first
@@ -111,8 +113,8 @@ extension JSONLTask {
         guard let first = leaking.min() else { return nil }
         let sealed = leaking.count { splits[$0] == .sealed }
         return "Twins across splits: \(sealed) of \(count(.sealed)) sealed and \(leaking.count - sealed) of \(count(.heldOut)) held-out "
-            + "problems are in training too, but for case, punctuation or the system message (first \(unit) \(first)), so the "
-            + "figures can look better than they are"
+            + "problems are in training too, but for case, punctuation, a few words or the system message "
+            + "(first \(unit) \(first)), so the figures can look better than they are"
     }
 
     /// That a model which always gave the most frequent answer would be right as often, if that is so.

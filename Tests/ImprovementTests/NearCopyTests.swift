@@ -1,0 +1,100 @@
+import Autodidact
+import Composition
+import Randomness
+import TaskLibrary
+import Testing
+
+@testable import Improvement
+
+@Suite("Near copies and rare labels in the splits of a job")
+struct NearCopyTests {
+    private let scratch: Scratch
+
+    init() throws { scratch = try Scratch() }
+
+    /// A message of twenty invented words, of which the first tells its number.
+    private static func message(_ number: Int) -> [String] {
+        var generator = SeedTree(root: 3)("message", number).generator
+        let syllables = ["ba", "do", "fi", "gu", "ke", "lo", "mi", "nu", "pa", "re", "so", "tu"]
+        return ["m\(number)"] + (1..<20).map { _ in (0..<3).map { _ in syllables[generator.index(below: syllables.count)] }.joined() }
+    }
+
+    private static func number(of row: Job.Row) -> String { row.prompt.lowercased().firstMatch(of: /m\d+/).map { String($0.0) } ?? "" }
+
+    /// A way in which copies of a message differ.
+    enum Change: CaseIterable {
+        case link, reference, greeting, signature, typo, hyphens, spelling
+
+        func applied(to words: [String], copy: Int) -> String {
+            let text = words.joined(separator: " ")
+            switch self {
+            case .link: return text + " https://t.example/\(words[1])\(copy)"
+            case .reference: return "#\(7_000 + copy) \(text) 2026-03-0\(copy + 1)"
+            case .greeting: return ["Hi", "Hello there", "Fwd:", "Dear team"][copy] + " " + text
+            case .signature: return text + ["", " Sent from my phone", " Kind regards", " 🙏"][copy]
+            case .typo: return words.enumerated().map { $0 == 3 + 4 * copy ? $1 + "x" : $1 }.joined(separator: " ")
+            case .hyphens: return words.joined(separator: [" ", "-", " / ", "_"][copy])
+            case .spelling: return [text, text + "?", text.uppercased(), text + "!"][copy]
+            }
+        }
+    }
+
+    private static func lines(_ numbers: Range<Int>, copies: Range<Int> = 0..<4, by change: Change = .link) -> [String] {
+        numbers.flatMap { number in copies.map { "\(change.applied(to: message(number), copy: $0)),\(number % 3 == 0 ? "spam" : "ham")" } }
+    }
+
+    @Test("copies share a split, count once where they measure, and are all learned", arguments: Change.allCases)
+    func together(change: Change) async throws {
+        let prepared = try await scratch.job("rows.csv", ["text,label"] + Self.lines(0..<60, by: change))
+        let messages = Dictionary(grouping: prepared.job.rows, by: Self.number).values
+        #expect(messages.count == 60)
+        #expect(messages.allSatisfy { $0.map(\.split) == [.train, .train, .train, .train] || $0.count == 1 && $0[0].split != .train })
+        #expect(prepared.job.answered(.sealed).count == 12)
+        #expect(prepared.notes.contains { $0.contains("near duplicates of other measured rows") })
+    }
+
+    @Test("rows that share only a template, or a passage with another answer, are no copies")
+    func different() async throws {
+        let template = Self.message(0).joined(separator: " ")
+        let templated = (1...120).map { "\(template) \(Self.message($0).prefix(3).joined(separator: " ")),\($0 % 2 == 0 ? "a" : "b")" }
+        let paired = (0..<120).map { "\(Self.message($0 / 2).joined(separator: " ")) \($0 % 2 == 0 ? "yes,a" : "not,b")" }
+        for lines in [templated, paired] {
+            let prepared = try await scratch.job("rows.csv", ["text,label"] + lines)
+            #expect(prepared.job.rows.count == 120 && !prepared.notes.contains { $0.contains("near duplicate") })
+        }
+    }
+
+    @Test("a test file keeps its rows apart from training; its copies count once, and those of training rows are reported")
+    func testFile() async throws {
+        let test = try scratch.write("test.csv", ["text,label"] + Self.lines(55..<75, copies: 1..<4))
+        let prepared = try await scratch.job("rows.csv", ["text,label"] + Self.lines(0..<60, copies: 0..<1)) { $0.test = test }
+        #expect(prepared.job.answered(.sealed).count == 20 && prepared.job.rows.count == 80)
+        let leaking = prepared.job.answered(.train).count { (55..<60).map { "m\($0)" }.contains(Self.number(of: $0)) }
+        #expect(
+            prepared.notes.contains { $0.hasPrefix("training has a near duplicate of \(leaking) test rows (") && $0.contains("test.csv") })
+    }
+
+    @Test("the column 'split' is followed even if it parts copies, which is reported")
+    func column() async throws {
+        let marked = Self.lines(0..<60, copies: 0..<1).map { $0 + ",train" } + Self.lines(0..<15, copies: 1..<3).map { $0 + ",test" }
+        let validated = Self.lines(60..<75, copies: 0..<1).map { $0 + ",validation" }
+        let prepared = try await scratch.job("rows.csv", ["text,label,split"] + marked + validated)
+        #expect(Split.allCases.map { prepared.job.answered($0).count }.sorted() == [15, 15, 60])
+        #expect(prepared.notes.contains { $0.hasPrefix("training has a near duplicate of 15 test rows") })
+    }
+
+    @Test("a file of too few different messages is still learned, with a caveat")
+    func few() async throws {
+        let prepared = try await scratch.job("rows.csv", ["text,label"] + Self.lines(0..<20))
+        #expect(prepared.job.rows.count == 80 && prepared.notes.contains { $0.contains("can look better") })
+    }
+
+    @Test("the test has its share of rows whose label no other row has")
+    func rareLabels() async throws {
+        let lines = (0..<800).map { "\(Self.message($0).prefix(4).joined(separator: " ")),\($0 % 8 == 0 ? "case\($0)" : "usual\($0 % 3)")" }
+        let prepared = try await scratch.job("rows.csv", ["text,label"] + lines) { $0.kind = .labels }
+        let rare = prepared.job.answered(.sealed).count { $0.response?.hasPrefix("case") == true }
+        #expect(5...22 ~= rare)
+        #expect(prepared.notes.contains { $0.hasPrefix("no training row has the label of \(rare) test rows") })
+    }
+}
