@@ -8,12 +8,15 @@ import TaskLibrary
 struct Baselines {
     /// Each baseline's name, and its response to a row.
     private(set) var responders: [(name: String, respond: (Job.Row) -> String)] = []
+    /// The names of those that learn nothing, and only repeat or follow a fixed rule.
+    var trivial: [String] { responders.map(\.name).filter { !$0.hasPrefix(Self.linearName) } }
     /// Training rows whose label a classifier that has not seen them confidently contradicts.
     private(set) var suspects: [ImprovementResult.Row] = []
 
     /// The most rows that a baseline is fitted to for each second of the time limit, and at all.
     private static let rowsPerSecond = 100.0, mostRows = 30_000.0
     private static let folds = 3
+    private static let linearName = "linear model on words"
 
     /// The baselines of a job whose time limit is `limit` seconds.
     init(of job: Job, files: JobFiles, within limit: Double, clock: any WorldClock) {
@@ -29,18 +32,25 @@ struct Baselines {
         let commonest = Dictionary(grouping: all, by: \.reference).values.max { ($0.count, $1[0].line) < ($1.count, $0[0].line) }?[0]
             .response
         responders = [("commonest answer", { _ in commonest ?? "" })]
-        guard job.header.kind == .labels else {
-            let index = NearestNeighbor(texts: rows.map(\.prompt))
-            responders.append(
-                ("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
-            if job.header.kind == .text { responders.append(("copy of the input", { $0.conversation?.turns.last?.text ?? $0.prompt })) }
-            return
+        if job.header.kind == .labels {
+            let watch = Stopwatch(clock: clock), linear = LabelClassifier(rows, labels: job.header.labels)
+            responders.append((Self.linearName + part, { linear.best(for: $0).label }))
+            // Cross-validation takes about twice as long again.
+            if 2 * watch.seconds < 0.015 * limit { findSuspects(among: rows, labels: job.header.labels, files: files) }
         }
-        let watch = Stopwatch(clock: clock), linear = LabelClassifier(rows, labels: job.header.labels)
-        responders.append(("linear model on words" + part, { linear.best(for: $0).label }))
-        // Cross-validation takes about twice as long again.
-        if 2 * watch.seconds < 0.015 * limit { findSuspects(among: rows, labels: job.header.labels, files: files) }
+        let index = NearestNeighbor(texts: rows.map(\.prompt))
+        responders.append(
+            ("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
+        // In corrections and the like, many inputs are right as they are.
+        if [.text, .exact].contains(job.header.kind) || all.contains(where: { $0.response == Self.input(of: $0) }) {
+            responders.append(("copy of the input", Self.input))
+        }
+        if job.hasTools, let words = all.lazy.compactMap(\.response).first(where: { !$0.contains(ToolCall.opening) }) {
+            responders.append(("answer without a tool", { _ in words }))
+        }
     }
+
+    private static func input(of row: Job.Row) -> String { row.conversation?.turns.last?.text ?? row.prompt }
 
     private mutating func rankPreferences(by rows: [Job.Row], part: String) {
         func pair(_ row: Job.Row) -> (chosen: String, rejected: String) { (row.response ?? "", row.rejected ?? "") }
@@ -52,7 +62,7 @@ struct Baselines {
         }
         responders = [
             (prefersLong ? "longer response" : "shorter response", picker { Double(prefersLong ? $0.count : -$0.count) }),
-            ("linear model on words" + part, picker { linear.probabilities(of: $0)[1] }),
+            (Self.linearName + part, picker { linear.probabilities(of: $0)[1] }),
         ]
     }
 

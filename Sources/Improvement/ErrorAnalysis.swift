@@ -57,7 +57,7 @@ struct ErrorAnalysis {
         }
         if measured.before.isEmpty && !result.baselines.isEmpty { result.before = result.baselines.removeFirst() }
         result.primaryMeasure = scoring.primary?.key
-        result.settleClaim()
+        result.settleClaim(rivals: baselines.trivial)
         (result.kind, result.measure, result.testRows) = (
             job.job.header.isUnverified == true ? "goals" : kind.rawValue, measure, job.job.answered(.sealed).count
         )

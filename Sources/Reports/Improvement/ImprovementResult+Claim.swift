@@ -23,9 +23,15 @@ extension ImprovementResult {
         return (measured.difference?.value ?? 0) < 0 && (measured.pValue ?? 1) < Self.level
     }
 
-    /// Sets `isProved` and `rowsToDecide` from the scores.
-    package mutating func settleClaim() {
+    /// Sets `isProved`, `rival` and `rowsToDecide` from the scores.
+    ///
+    /// - Parameter rivals: The names of the trivial baselines.
+    package mutating func settleClaim(rivals: [String] = []) {
         let measured = primary(before)
+        let strongest = baselines.filter { rivals.contains($0.name) }.max { primary($0).value.value < primary($1).value.value }
+        if let strongest, case let value = primary(strongest).value.value, value > 0 {
+            rival = value > measured.value.value || value >= primary(after).value.value ? strongest.name : nil
+        }
         isProved = false
         guard let difference = measured.difference, let p = measured.pValue else { return }
         isProved = p < Self.level && difference.value > 0
@@ -40,12 +46,29 @@ extension ImprovementResult {
 
     /// The conclusion about the model, in a few words.
     public var headline: String {
+        guard let other = baselines.first(where: { $0.name == rival }) else { return headlineBesideStart }
+        let measured = primary(other)
+        let lead = measured.difference?.value ?? 0
+        let isClear = (measured.pValue ?? 1) < Self.level
+        guard isChanged && isProved == true else {
+            let standing = lead > 0 ? nil : lead < 0 ? "is ahead" : "does as well"
+            return headlineBesideStart + (standing.map { "; the \(other.name) \($0)" } ?? "")
+        }
+        let rows = "\(other.name)\(measureInWords) on rows it had never seen"
+        if isClear && lead > 0 { return "Better than the \(startName) and the \(rows)" + reservation }
+        let standing = isClear ? "Worse than" : lead > 0 ? "Not clearly ahead of" : lead < 0 ? "Slightly behind" : "Level with"
+        return "\(standing) the \(rows), though better than the \(startName)" + reservation
+    }
+
+    private var measureInWords: String { primaryMeasure == nil && isAgreement != true ? "" : " in \(primary(before).name)" }
+
+    private var headlineBesideStart: String {
         guard isChanged else {
             return keepsEarlier == true
                 ? "Unchanged: the earlier result is ahead on the held-out rows" : "Unchanged: no stage was kept"
         }
         let measured = primary(before)
-        let measure = primaryMeasure == nil && isAgreement != true ? "" : " in \(measured.name)"
+        let measure = measureInWords
         let gain = measured.difference?.value ?? 0
         if let p = measured.pValue, p < Self.level {
             return "\(gain > 0 ? "Better" : "Worse") than the \(startName)\(measure) on rows it had never seen"

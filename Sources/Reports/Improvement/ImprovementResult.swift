@@ -262,6 +262,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var primaryMeasure: String?
     /// Whether the test shows a gain over `before` at the two-sided level of 5 %; nil in results of earlier releases.
     public var isProved: Bool?
+    /// The strongest trivial baseline, if it is ahead of `before` or level with the improved model; the headline compares with it.
+    public var rival: String?
     /// The test rows that would show a difference of the measured size four times in five; nil if it is significant or zero.
     public var rowsToDecide: Int?
     /// The command that trains cheap models on the same rows; nil if they have competed, or cannot.
