@@ -20,6 +20,8 @@ struct RowAnswer {
     var isInputTruncated = false
     /// Whether the response lacks the form of the given answers.
     var isMalformed = false
+    /// A predictor's embedding of the prompt.
+    var embedding: [Float]?
     /// Whether the response passes the certified threshold.
     var isSure = false
 }
@@ -64,7 +66,7 @@ extension Predictor {
         for (text, found) in zip(distinct, try await predictions(for: distinct)) {
             answers[text] = RowAnswer(
                 response: found.response, confidence: found.confidence, probability: found.confidence, probabilities: found.probabilities,
-                isInputTruncated: found.isTruncated)
+                isInputTruncated: found.isTruncated, embedding: found.embedding)
         }
         return texts.map { text in text.flatMap { answers[$0] } }
     }

@@ -172,6 +172,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         notify: (String) -> Void, answering: ([AskedConversation?]) async throws -> [RowAnswer?]
     ) async throws -> Summary {
         let format = survey.format
+        if let warning = columns.sure?.warning { notify(warning) }
         var names = columns.names.map(survey.freeName)
         for (usual, name) in zip(columns.names, names) where usual != name {
             notify("note: \(file) has a column '\(usual.shown)' already, so the new one is '\(name.shown)'")
@@ -210,7 +211,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
                 hasNotedFormula = true
             }
             if partial.state.flaws?.truncatedInputs == 0, let first = answers.firstIndex(where: { $0?.isInputTruncated == true }) {
-                notify("note: prompts that are longer than the encoder reads are cut (first \(file):\(rows[first].number))")
+                notify("note: prompts that are longer than the predictor reads are cut (first \(file):\(rows[first].number))")
             }
             let given: [RowAnswer] = answers.compactMap { $0 }
             try partial.append(lines, unanswered: answers.count - given.count, answers: given)

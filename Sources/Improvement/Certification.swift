@@ -1,6 +1,7 @@
 import Autodidact
 package import Composition
 import Foundation
+import Predictors
 import Reports
 import TaskLibrary
 import Texts
@@ -10,18 +11,41 @@ struct Certification {
     let rule: SureRule
     let figures: ImprovementResult.Sure
 
-    init(accuracy: Double, of measured: FinalTest.Measurement, on job: Job) {
+    /// - Parameter hasFairTest: Whether the splits are free of the faults of earlier releases.
+    init(accuracy: Double, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) async throws {
+        let validation = try await Self.answers(in: measured.heldOut, by: measured.predictor?.predictor)
+        let test = try await Self.answers(in: measured.after, by: measured.predictor?.predictor)
         let novelty = NoveltyCheck(
             training: job.rows.filter { $0.split == .train }.map(\.prompt), validation: job.answered(.heldOut).map(\.prompt))
-        func sample(_ episode: Episode) -> LearnThenTest.Sample {
-            let isNovel = novelty.isNovel(episode.problem.prompt, answeredWith: episode.response)
-            let mayPass = episode.stopReason != .length && episode.sampledTokens > 0 && !isNovel
-            return LearnThenTest.Sample(confidence: mayPass ? exp(episode.logprob) : nil, isRight: episode.verdict.isCorrect)
+        let meaning = MeaningCheck(validation: validation.compactMap { $0?.embedding })
+        var rule = SureRule(accuracy: accuracy, novelty: novelty, meaning: meaning, hasFairTest: hasFairTest)
+        func samples(_ episodes: [Episode], _ answers: [RowAnswer?]) -> [LearnThenTest.Sample] {
+            zip(episodes, answers).map { episode, answer in
+                let confidence = answer.flatMap { rule.probability(of: $0, to: Self.question(in: episode)) }
+                return LearnThenTest.Sample(confidence: confidence, isRight: episode.verdict.isCorrect)
+            }
         }
-        let outcome = LearnThenTest(accuracy: accuracy).outcome(validation: measured.heldOut.map(sample), test: measured.after.map(sample))
-        let threshold: Double? = if case .certified(let selection) = outcome { selection.threshold } else { nil }
-        rule = SureRule(accuracy: accuracy, threshold: threshold, novelty: novelty)
+        let outcome = LearnThenTest(accuracy: accuracy)
+            .outcome(validation: samples(measured.heldOut, validation), test: samples(measured.after, test))
+        if case .certified(let selection) = outcome { rule.threshold = selection.threshold }
+        self.rule = rule
         figures = ImprovementResult.Sure(outcome, accuracy: accuracy, n: measured.after.count)
+    }
+
+    /// The answers of some episodes as `apply` and `serve` have them, so that the rule which is tested is the one that is used.
+    private static func answers(in episodes: [Episode], by predictor: Predictor?) async throws -> [RowAnswer?] {
+        guard let predictor else {
+            return episodes.map { episode in
+                let answer = RowAnswer(
+                    response: episode.response, probability: exp(episode.logprob), isTruncated: episode.stopReason == .length)
+                return episode.sampledTokens > 0 ? answer : nil
+            }
+        }
+        return try await predictor.rowAnswers(to: episodes.map(question))
+    }
+
+    private static func question(in episode: Episode) -> AskedConversation {
+        episode.problem.conversation ?? AskedConversation([ConversationTurn(.user, episode.problem.prompt)])
     }
 
     /// Refuses a job whose answers are not right or wrong or have no probability, and returns a warning if its test is too small.
@@ -66,7 +90,13 @@ extension ImprovementRequest {
 extension SureRule {
     /// Whether a model is sure of its answer to a question.
     func isSure(of answer: RowAnswer, to question: AskedConversation) -> Bool {
-        guard let probability = answer.probability, !answer.isTruncated, !answer.isMalformed else { return false }
-        return isSure(of: answer.response ?? "", probability: probability, for: question)
+        guard let threshold, let probability = probability(of: answer, to: question) else { return false }
+        return probability >= threshold
+    }
+
+    /// The probability that is compared with the threshold; nil if the answer is never sure.
+    fileprivate func probability(of answer: RowAnswer, to question: AskedConversation) -> Double? {
+        guard !answer.isTruncated, !answer.isInputTruncated, !answer.isMalformed else { return nil }
+        return isFamiliar(question, answeredWith: answer.response ?? "", embedding: answer.embedding) ? answer.probability : nil
     }
 }

@@ -24,14 +24,15 @@ struct FinalTest {
     /// Puts that model's weights in the place of the improved ones; nil if it has its own.
     var undoSelfTeaching: (() async throws -> Void)?
 
-    /// The facts about a predictor that a result states.
+    /// A predictor with the facts that a result states.
     struct TestedPredictor {
-        let name: String
+        let predictor: Predictor
+        var name: String { predictor.name }
         /// Whether it is that of the continued result.
         let isEarlier: Bool
 
         init(_ predictor: Predictor, earlier: Predictor?) {
-            name = predictor.name
+            self.predictor = predictor
             isEarlier = predictor.identity == earlier?.identity
         }
     }

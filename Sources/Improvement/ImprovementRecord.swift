@@ -52,6 +52,8 @@ struct ImprovementRecord: Sendable, Codable {
     var calibration: Calibration?
     /// The rule by which the winner is sure of an answer; nil before the end, and without `--sure`.
     var sure: SureRule?
+    /// True if its test has kept rare labels and counts near copies once; nil in earlier releases.
+    var hasFairTest: Bool?
     var result: ImprovementResult?
     /// The progress of the predictors; nil if none competes.
     var contest: PredictorContest.State?

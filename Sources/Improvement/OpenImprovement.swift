@@ -51,6 +51,9 @@ final class OpenImprovement {
             id: folder.id, createdAt: now, request: request, files: prepared.files, exactModel: model?.exactName ?? "",
             header: prepared.job.header, instruction: prepared.instruction, maximumTokens: maximumTokens, notes: prepared.notes,
             contradictions: prepared.contradictions)
+        // The rows that an earlier result knows keep their splits, unless a file takes the place of its test.
+        let earlier = try earlierWinner?.card ?? start?.card()
+        record.hasFairTest = earlier?.improvement == nil || earlier?.hasFairTest == true || request.test != nil
         self.store = store
         self.host = host
         self.watch = watch
@@ -247,7 +250,9 @@ final class OpenImprovement {
         result.id = record.id
         result.isAgreement = record.header.isLog
         if let accuracy = record.request.sure {
-            let certification = Certification(accuracy: accuracy, of: measured, on: job.job)
+            let certification = try await Certification(
+                accuracy: accuracy, of: measured, on: job.job, hasFairTest: record.hasFairTest == true)
+            if let warning = certification.rule.warning { environment.notify(warning) }
             record.sure = certification.rule
             result.sure = certification.figures
         }

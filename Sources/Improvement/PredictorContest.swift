@@ -44,9 +44,9 @@ struct PredictorContest {
     /// The reason why predictors, which always learn from scratch, would lose a continued result's knowledge; nil if they would not.
     static func objection(toContinuing job: Job) -> String? {
         let train = job.answered(.train)
-        let lost = Set(job.header.labels).subtracting(train.compactMap(\.response)).min()
+        let lost = Set(job.header.labels).subtracting(job.rows.compactMap(\.response)).min()
         if lost == nil && train.contains(where: { $0.isOld == true }) { return nil }
-        let lack = lost.map { "no training row has the label '\($0.shown)'" } ?? "there are no old rows"
+        let lack = lost.map { "no row has the label '\($0.shown)'" } ?? "there are no old rows"
         return "encoders and models on words learn from scratch, and \(lack); add the old rows to the file, or leave --from out"
     }
 
@@ -159,7 +159,7 @@ struct PredictorContest {
     func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double) async throws
         -> (winner: Predictor?, heldOut: [Episode])
     {
-        guard let predictor = try best() else { return (nil, []) }
+        guard let predictor = try best()?.caching else { return (nil, []) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
         let scoring = JobScoring(open.record.header)
         var own = problems.prefix { known($0) != nil }.compactMap(known)

@@ -32,6 +32,7 @@ package struct SureModel: Sendable {
             guard rule.threshold != nil else {
                 throw BadInput("--fallback: '\(result.shown)' is sure of no answer; its report says why, so improve it again")
             }
+            if let warning = rule.warning { environment.notify(warning) }
             return rule
         }
         if let winner = try environment.winner(named: result, prefersRuns: true) {

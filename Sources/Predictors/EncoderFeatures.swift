@@ -10,6 +10,8 @@ struct EncoderFeatures: Sendable {
         /// The tokens whose hidden states the head reads, counted end to end; none if it reads whole texts.
         var positions: [Int] = []
         var isTruncated = false
+        /// The number of sequences that are pooled into each vector, if the head reads whole texts.
+        var pooled: [Int] = []
 
         var count: Int { sequences.reduce(0) { $0 + $1.ids.count } }
 
@@ -24,6 +26,11 @@ struct EncoderFeatures: Sendable {
 
     var checkpoint: EncoderCheckpoint
     let input: TaskHead.Input
+    /// The most tokens of a long text that are read, in windows; nil to read only the first window.
+    var mostTokens: Int? = Self.mostAnsweredTokens
+
+    /// The limits of a row in an answer and in fine-tuning, which bound the memory.
+    static let mostAnsweredTokens = 16_384, mostTrainedTokens = 2_048
 
     /// The length of a vector.
     var width: Int { input.width(forHidden: checkpoint.model.width) }
@@ -32,8 +39,13 @@ struct EncoderFeatures: Sendable {
         switch input {
         case .sentence, .similarity:
             let groups = input == .sentence ? [example.texts] : [[example.texts[0]], [example.texts.dropFirst().first ?? ""]]
-            let read = groups.map(checkpoint.input)
-            return Tokens(sequences: read.map(\.input), isTruncated: read.contains(where: \.isTruncated))
+            let read = groups.map { texts -> (inputs: [BERT.Input], isTruncated: Bool) in
+                if let mostTokens { return checkpoint.windows(of: texts, mostTokens: mostTokens) }
+                let first = checkpoint.input(for: texts)
+                return ([first.input], first.isTruncated)
+            }
+            return Tokens(
+                sequences: read.flatMap(\.inputs), isTruncated: read.contains(where: \.isTruncated), pooled: read.map(\.inputs.count))
         case .words, .passage:
             let windows = checkpoint.windows(over: example.spacedWords, question: example.texts.dropLast().first)
             var positions: [Int] = windows.positions.map(\.lowerBound)
@@ -50,8 +62,9 @@ struct EncoderFeatures: Sendable {
             let ranges = PackedSequences(lengths: rows.map(\.count)).ranges
             return tape.rows(zip(rows, ranges).flatMap { row, range in row.positions.map { range.lowerBound + $0 } }, of: states)
         }
-        let sums = PackedSequences(lengths: sequences.map(\.ids.count)).ranges.map { range in
-            let pooled = Array(checkpoint.poolsFirstToken ? range.prefix(1) : range)
+        let ranges = PackedSequences(lengths: sequences.map(\.ids.count)).ranges
+        let sums = PackedSequences(lengths: rows.flatMap(\.pooled)).ranges.map { windows in
+            let pooled: [Int] = ranges[windows].flatMap { checkpoint.poolsFirstToken ? $0.prefix(1) : $0 }
             return tape.matmul(Tensor(pooled.map { _ in 1 }, shape: [1, pooled.count]), tape.rows(pooled, of: states))
         }
         let gain = Tensor(Array(repeating: 1 / Float(states.width).squareRoot(), count: states.width), shape: [states.width])

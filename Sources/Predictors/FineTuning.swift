@@ -100,7 +100,9 @@ struct FineTuning {
     }
 
     private func learn(_ batch: [Example], step: Int, rateShare: Float, key: SeedTree) {
-        let rows = batch.map(features.tokens)
+        var reader = features
+        reader.mostTokens = EncoderFeatures.mostTrainedTokens
+        let rows = batch.map(reader.tokens)
         let head = head
         let matrix = Tensor(head.weights, shape: head.shape, requiresGradient: true)
         let bias = Tensor(head.biases, shape: [space.width], requiresGradient: true)

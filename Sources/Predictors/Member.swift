@@ -32,7 +32,9 @@ enum Member: Sendable {
         if let input {
             let checkpoint = try EncoderCheckpoint(folder: folder)
             guard let head = try checkpoint.storedHead(for: input, outputs: space.width) else { throw Predictor.damage(of: folder) }
-            self = .encoder(EncoderFeatures(checkpoint: checkpoint, input: input), head)
+            var features = EncoderFeatures(checkpoint: checkpoint, input: input)
+            if space.readsWholeTexts != true { features.mostTokens = nil }
+            self = .encoder(features, head)
             return
         }
         let file = try SafetensorsFile(folder.appending(path: SafetensorsCollection.fileName))
@@ -55,15 +57,22 @@ enum Member: Sendable {
         try Self.checksums(in: folder).write(to: folder.appending(path: Self.checksumFile), options: .atomic)
     }
 
-    /// The logits of each row, and the rows of which an encoder has read only a part.
-    func logits(of examples: [Example], in space: OutputSpace, cores: Cores) throws -> (rows: [[Float]], truncated: Set<Int>) {
+    /// The logits of each row, the rows of which it has read only a part, and each row's embedding if it has one.
+    func logits(of examples: [Example], in space: OutputSpace, cores: Cores) throws -> (
+        rows: [[Float]], truncated: Set<Int>, embeddings: [[Float]]?
+    ) {
         switch self {
         case .words(let model):
-            return (examples.map(model.logits), [])
+            return (examples.map(model.logits), Set(examples.indices.filter { model.cuts(examples[$0]) }), nil)
         case .encoder(let features, let head):
             let tokens = examples.map(features.tokens)
-            let logits = try features.values(of: tokens, under: head, cores: cores)
-            return (space.divided(logits, among: examples), Set(tokens.indices.filter { tokens[$0].isTruncated }))
+            let truncated = Set(tokens.indices.filter { tokens[$0].isTruncated })
+            guard features.input == .sentence else {
+                return (space.divided(try features.values(of: tokens, under: head, cores: cores), among: examples), truncated, nil)
+            }
+            let vectors = try features.values(of: tokens, cores: cores)
+            let embeddings = stride(from: 0, to: vectors.count, by: features.width).map { Array(vectors[$0..<$0 + features.width]) }
+            return (space.divided(head.logits(of: vectors), among: examples), truncated, embeddings)
         }
     }
 

@@ -22,6 +22,8 @@ struct OutputSpace: Sendable, Hashable, Codable {
     let wordDivision: Word.Division?
     /// Nil if all well-formed sequences of tags are alike.
     let transitions: TagTransitions?
+    /// True if labels and scores rest on the whole text; the predictors of earlier releases read only its beginning.
+    let readsWholeTexts: Bool?
 
     /// The space of a job with so many labels or types.
     init(_ kind: Target.Kind, names: [String], training examples: [Example]) {
@@ -29,6 +31,7 @@ struct OutputSpace: Sendable, Hashable, Codable {
         wordDivision = examples.first?.division
         width = Self.outputNames(kind, names: names).count
         transitions = kind == .entities ? TagTransitions(of: examples, width: width) : nil
+        readsWholeTexts = kind == .entities || kind == .passage ? nil : true
         allowsEmpty = examples.contains { $0.target == .labels([]) || $0.target == .spans([]) }
         var scores: [Double] = []
         for example in examples {

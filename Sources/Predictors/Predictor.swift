@@ -3,6 +3,7 @@ import Dispatch
 import Embeddings
 package import Foundation
 import LanguageModel
+import Synchronization
 package import TaskLibrary
 package import Tensors
 import Texts
@@ -15,8 +16,10 @@ package struct Prediction: Sendable, Hashable {
     package let confidence: Double?
     /// The probability of each of the codec's names; nil unless answers are labels or sets.
     package let probabilities: [Double]?
-    /// Whether an encoder has read only a part of the row.
+    /// Whether a member has read only a part of the row.
     package let isTruncated: Bool
+    /// The row's vector of unit length, from the first member that makes one; nil if none does.
+    package let embedding: [Float]?
 }
 
 /// A model that answers with a task head and writes no text: a linear model on words, an encoder, or a blend of such models.
@@ -44,8 +47,8 @@ package struct Predictor: Sendable {
         let round: Int?
 
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
-            // A program that reads only earlier formats would ignore the division or the transitions, and answer differently.
-            format = output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
+            // A program that reads only earlier formats would ignore these fields, and answer differently.
+            format = output.readsWholeTexts != nil ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
             self.codec = codec
             self.output = output
@@ -59,6 +62,17 @@ package struct Predictor: Sendable {
     private let cores: Cores
     /// Predictions take whole cores, so they stay off the threads of Swift's tasks.
     private let queue = DispatchQueue(label: "autodidact.predictor")
+    /// The answers so far; nil if it keeps none.
+    private var cache: Cache?
+
+    private final class Cache: Sendable { let predictions = Mutex<[String: Prediction]>([:]) }
+
+    /// The same predictor, which computes the answer to each prompt only once.
+    package var caching: Predictor {
+        var copy = self
+        copy.cache = Cache()
+        return copy
+    }
 
     /// The kind of model, such as `fine-tuned encoder`.
     package var name: String { card.name }
@@ -83,6 +97,16 @@ package struct Predictor: Sendable {
     ///
     /// - Throws: `CancellationError`, or `JobError` if the weights overflow.
     package func predictions(for prompts: [String]) async throws -> [Prediction] {
+        guard let cache else { return try await computed(for: prompts) }
+        let new = cache.predictions.withLock { known in prompts.filter { known[$0] == nil } }
+        let found = try await computed(for: new)
+        return cache.predictions.withLock { known in
+            known.merge(zip(new, found)) { first, _ in first }
+            return prompts.compactMap { known[$0] }
+        }
+    }
+
+    private func computed(for prompts: [String]) async throws -> [Prediction] {
         var predictions: [Prediction] = []
         while predictions.count < prompts.count {
             try Task.checkCancellation()
@@ -107,7 +131,8 @@ package struct Predictor: Sendable {
             return Prediction(
                 response: codec.response(for: target, to: prompts[row]),
                 confidence: space.kind == .score ? nil : exp(-space.loss(of: logits, for: answered).value),
-                probabilities: space.probabilities(of: logits), isTruncated: parts.contains { $0.truncated.contains(row) })
+                probabilities: space.probabilities(of: logits), isTruncated: parts.contains { $0.truncated.contains(row) },
+                embedding: parts.lazy.compactMap(\.embeddings).first?[row])
         }
     }
 }
@@ -129,8 +154,8 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard 1...3 ~= format else {
-                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 3; use a newer release")
+            guard 1...4 ~= format else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 4; use a newer release")
             }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {

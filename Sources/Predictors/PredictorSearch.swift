@@ -137,7 +137,7 @@ package struct PredictorSearch {
     /// - Parameter encoders: The first is always tried, and the others as the time allows.
     package mutating func run(encoders: [EncoderSource]) throws -> [String] {
         if examples.isEmpty { return notes }
-        if space.kind != .passage { try fitWords() }
+        if space.kind != .passage { try fitWords(share: encoders.isEmpty && !hasPool ? 0.7 : 0.25) }
         var starts: [Start] = []
         for encoder in encoders where !isSolved && elapsed() < (encoder == encoders[0] ? 1 : Self.frozenShare) * seconds {
             let checkpoint: EncoderCheckpoint
@@ -180,10 +180,18 @@ package struct PredictorSearch {
     /// The texts or words that a model on words learns; with up to 200 outputs they take about a fifth of the time.
     var mostWordPositions: Int { Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))) }
 
-    private mutating func fitWords() throws {
-        let rows = Example.first(of: examples, positions: mostWordPositions)
+    /// Fits the model on words, and again on more rows if its measured pace allows that within a share of the time.
+    private mutating func fitWords(share: Double) throws {
+        var rows = Example.first(of: examples, positions: mostWordPositions)
+        let began = elapsed()
+        var model = WordModel(training: rows, in: space)
+        let affordable = Double(rows.count) * (share * seconds - elapsed()) / max(elapsed() - began, 1e-9)
+        let more = Example.first(of: examples, positions: 1_000_000).prefix(Int(max(0, min(affordable, Double(examples.count)))))
+        if more.count > rows.count && more.count >= min(examples.count, rows.count * 5 / 4) {
+            rows = Array(more)
+            model = WordModel(training: rows, in: space)
+        }
         if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
-        let model = WordModel(training: rows, in: space)
         try enter(Leaderboard.Entry(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits)), began: 0)
     }
 
@@ -215,7 +223,10 @@ package struct PredictorSearch {
         if blocks.count * size < rows.count { notes.append("frozen \(name) had time for \(blocks.count * size) of \(rows.count) rows") }
         let cut = tokens.count(where: \.isTruncated)
         if cut > 0 && !isOptional {
-            notes.append("\(name) reads only the beginning of long rows: \(cut) of \(tokens.count) held-out rows are cut")
+            notes.append("\(name) reads only a part of very long rows: \(cut) of \(tokens.count) held-out rows are cut")
+        } else if !isOptional && features.input == .sentence && tokens.contains(where: { $0.count > EncoderFeatures.mostTrainedTokens }) {
+            notes.append(
+                "in fine-tuning, rows of over \(EncoderFeatures.mostTrainedTokens) tokens are cut in the middle; answers read them whole")
         }
         vectors += try features.values(of: Array(tokens[sample.count...]), cores: cores)
         func logits(under head: TaskHead) -> [[Float]] { space.divided(head.logits(of: vectors), among: board.examples) }

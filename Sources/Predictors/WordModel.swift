@@ -7,7 +7,12 @@ struct WordModel: Sendable {
 
     func logits(of example: Example) -> [Float] { Self.texts(of: example, in: space).flatMap(classifier.scores) }
 
-    static func analyzer(for space: OutputSpace) -> TextFeatures.Analyzer { space.kind == .entities ? .listed : .ngrams }
+    static func analyzer(for space: OutputSpace) -> TextFeatures.Analyzer {
+        space.kind == .entities ? .listed : space.readsWholeTexts == true ? .wholeNgrams : .ngrams
+    }
+
+    /// Whether it reads only the beginning of a row, as the models of earlier releases do.
+    func cuts(_ example: Example) -> Bool { space.kind != .entities && Self.texts(of: example, in: space).contains(where: classifier.cuts) }
 
     /// The classifier's input at each position; stored models depend on it.
     private static func texts(of example: Example, in space: OutputSpace) -> [String] {

@@ -7,6 +7,7 @@ import RunStore
 import Systems
 import TaskLibrary
 import Testing
+import Texts
 
 @testable import Improvement
 
@@ -75,6 +76,25 @@ struct GoldenImprovementTests {
             #expect(answer.response == expected.response)
             #expect(abs(confidence - expected.confidence) < 2e-4)
         }
+    }
+
+    @Test("an exported tagger with divided words, transitions and a certificate answers as it did, and warns of its test")
+    func sureTagger() async throws {
+        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-6/sure-tagger")
+        let notes = NoteLog()
+        let rows = try scratch.write("new.jsonl", [#"{"text": "buy 12kg rice"}"#, #"{"text": "where is the station"}"#])
+        _ = try await ApplyRequest(run: folder.path, file: rows, output: scratch.path("out.jsonl")).run(environment: notes.environment())
+        let answers = try scratch.text("out.jsonl").split(separator: "\n").map { try JSONNode.read(String($0)) }
+        #expect(answers[0][["response"]] == .string(#"[[4, 6, "amount"], [9, 13, "food"]]"#))
+        #expect(answers.map { $0[["sure"]] } == [.bool(true), .bool(false)])
+        #expect(notes.mention("warning: 'sure' may promise too much") && notes.mention("improve --sure"))
+    }
+
+    @Test("one that practised under a reward function keeps its screen and the columns of its rows")
+    func practised() throws {
+        let folder = try ImprovementFolder(named: "last", in: try store(record: "finished.json", format: 7))
+        #expect(try folder.record().screen?.model == "seedling" && folder.record().stages.map(\.summary.recipe) == ["grpo", "practice"])
+        #expect(try folder.rows().first?.columns == #"{"prompt": "0+2=", "total": 2}"#)
     }
 
     @Test("a file of notes is read whole")

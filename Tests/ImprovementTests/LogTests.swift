@@ -217,12 +217,13 @@ struct LogTests {
         _ = try await export.run(in: store, environment: environment)
         let usual = Self.pair(1).replacing(Self.text(1), with: "heat on day")
         let novel = Self.pair(1).replacing(Self.text(1), with: "please cancel my heat pump order")
+        let long = Self.pair(1).replacing(Self.text(1), with: String(repeating: "heat on day ", count: 30))
         let chat = #"{"messages": [{"role": "system", "content": "Translate it."}, {"role": "user", "content": "heat on day"}]}"#
-        let file = try scratch.write("new.jsonl", [usual, novel, Self.pair(501, system: "Translate it."), chat])
+        let file = try scratch.write("new.jsonl", [usual, novel, long, Self.pair(501, system: "Translate it."), chat])
         for (model, output) in [("last", "a.jsonl"), (scratch.path("better"), "b.jsonl")] {
             _ = try await ApplyRequest(run: model, file: file, output: scratch.path(output)).run(in: store, environment: environment)
             let rows = try scratch.text(output).split(separator: "\n").map { try JSONNode.read(String($0)) }
-            #expect(rows.map { $0[["sure"]] } == [.bool(true), .bool(false), .bool(false), .bool(false)])
+            #expect(rows.map { $0[["sure"]] } == [.bool(true), .bool(false), .bool(false), .bool(false), .bool(false)])
         }
 
         request.sure = 0.99

@@ -34,6 +34,8 @@ package struct JobCard: Sendable, VersionedFile {
     private var isTestedAtFastest: Bool?
     /// The same rule for the predictor that won in their place.
     package private(set) var predictorSure: SureRule?
+    /// True if the improvement's test has kept rare labels and counts near copies once; nil in earlier releases.
+    package private(set) var hasFairTest: Bool?
     /// The frequency penalty of greedy responses in that test; nil for none.
     package private(set) var frequencyPenalty: Float?
     /// The line break that ended all prompts of the run, or an empty text; nil unless an export made the calibration.
@@ -59,6 +61,7 @@ package struct JobCard: Sendable, VersionedFile {
         isTested = record.result != nil
         isPlayed = false
         predictorSure = record.sure
+        hasFairTest = record.hasFairTest
     }
 
     /// The card of a stored run; nil if its task is built in.
@@ -81,6 +84,7 @@ package struct JobCard: Sendable, VersionedFile {
         sure = isTested ? record?.sure : nil
         isTestedAtFastest = sure != nil && record?.result?.precision == "fastest" ? true : nil
         predictorSure = record?.result?.winner == nil ? nil : record?.sure
+        hasFairTest = record?.hasFairTest
         frequencyPenalty = isTested ? record?.result?.frequencyPenalty.map { Float($0) } : try manifest.recordedFrequencyPenalty()
         let isStage = record?.result?.stages.contains { $0.runID == run.id } == true
         improvement = isStage && record?.result?.weightsHash == run.weightsHash ? record?.result?.id : nil
@@ -143,6 +147,7 @@ package struct JobCard: Sendable, VersionedFile {
         let instruction: String
         let calibration: Calibration?
         let sure: SureRule?
+        let hasFairTest: Bool?
         let result: ImprovementResult?
     }
 }

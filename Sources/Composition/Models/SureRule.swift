@@ -1,25 +1,39 @@
 package import Autodidact
 import Foundation
+package import Predictors
 import TaskLibrary
 import Texts
 
-/// The rule by which a model is sure of an answer: its probability reaches a certified threshold, and its prompt is not novel.
+/// The rule by which a model is sure of an answer: its probability reaches a certified threshold, and its prompt is familiar.
 package struct SureRule: Sendable, Hashable, Codable {
     /// The share of the sure answers that is promised to be right.
     package let accuracy: Double
     /// The least uncalibrated probability of a whole response; nil if nothing was certified, so that no answer is sure.
-    package let threshold: Double?
+    package var threshold: Double?
     private let novelty: NoveltyCheck
+    /// Nil if the model makes no embeddings, and in earlier releases.
+    private let meaning: MeaningCheck?
+    /// True if the test kept its rare labels and counted near copies once, which those of earlier releases did not.
+    private let hasFairTest: Bool?
 
-    package init(accuracy: Double, threshold: Double?, novelty: NoveltyCheck) {
+    /// A rule that has no threshold yet.
+    package init(accuracy: Double, novelty: NoveltyCheck, meaning: MeaningCheck?, hasFairTest: Bool) {
         self.accuracy = accuracy
-        self.threshold = threshold
         self.novelty = novelty
+        self.meaning = meaning
+        self.hasFairTest = hasFairTest
     }
 
-    /// Whether a response of this probability is sure.
-    package func isSure(of response: String, probability: Double, for question: AskedConversation) -> Bool {
-        threshold.map { probability >= $0 } == true && !novelty.isNovel(question.transcript, answeredWith: response)
+    /// A warning if the promise may be better than the truth.
+    package var warning: String? {
+        guard threshold != nil, hasFairTest != true else { return nil }
+        return "warning: 'sure' may promise too much, since an earlier release split these rows: its test left out rare labels and "
+            + "counted near duplicates; to certify anew, run 'autodidact improve --sure' on the file without --from"
+    }
+
+    /// Whether a question, with its response and its embedding, is like the rows of the job.
+    package func isFamiliar(_ question: AskedConversation, answeredWith response: String, embedding: [Float]?) -> Bool {
+        !novelty.isNovel(question.transcript, answeredWith: response) && meaning?.admits(embedding ?? []) != false
     }
 
     /// Whether any response to a question could be sure.
@@ -28,7 +42,8 @@ package struct SureRule: Sendable, Hashable, Codable {
 
 /// Detects prompts that are unlike the training rows, on which a model's confidence means little.
 ///
-/// A prompt's novelty is the share of its words, and of its pairs of neighbouring words, that no training row has.
+/// A prompt's novelty is the share of its words, and of its pairs of neighbouring words, that no training row has. A prompt
+/// that is much longer or shorter than those rows is novel too.
 package struct NoveltyCheck: Sendable, Hashable, Codable {
     /// The hashes of the known terms.
     private let terms: Set<UInt32>
@@ -36,6 +51,8 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
     private let limit: Double
     /// The same if the response finds nothing, as a model confidently does in a text on any other topic; nil in earlier releases.
     private let limitOfEmpty: Double?
+    /// The numbers of terms that pass; nil in earlier releases.
+    private let lengths: ClosedRange<Int>?
 
     /// The shares of the validation rows that pass these limits.
     private static let passingShares = (all: 0.99, empty: 0.85)
@@ -44,16 +61,28 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
     /// The most frequent terms are kept, which bounds the stored form at about a megabyte.
     private static let mostTerms = 200_000
 
-    private enum CodingKeys: CodingKey { case terms, limit, limitOfEmpty }
+    /// The terms by which a prompt may differ in length even if all training rows are equally long.
+    private static let lengthTolerance = 16
+
+    private enum CodingKeys: CodingKey { case terms, limit, limitOfEmpty, lengths }
 
     package init(training: [String], validation: [String]) {
-        let counts = training.flatMap(Self.terms).tally
+        let all = training.map(Self.terms)
+        let counts = all.joined().tally
         let known = Set(counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(Self.mostTerms).map(\.key))
-        let novelties = validation.compactMap { Self.novelty(of: $0, beside: known) }.sorted()
+        let novelties = validation.compactMap { Self.novelty(of: Self.terms(of: $0), beside: known) }.sorted()
         func quantile(_ share: Double) -> Double { novelties.dropFirst(Int(share * Double(novelties.count))).first ?? 0 }
         terms = known
         limit = quantile(Self.passingShares.all)
         limitOfEmpty = quantile(Self.passingShares.empty)
+        lengths = Self.usualLengths(among: all.map(\.count).sorted())
+    }
+
+    /// The lengths up to twice as far from the median as the 1st and the 99th percentile; a text that all prompts share has no effect.
+    private static func usualLengths(among sorted: [Int]) -> ClosedRange<Int>? {
+        if sorted.isEmpty { return nil }
+        let (low, median, high) = (sorted[sorted.count / 100], sorted[sorted.count / 2], sorted[sorted.count * 99 / 100])
+        return (2 * low - median - lengthTolerance)...(2 * high - median + lengthTolerance)
     }
 
     package init(from decoder: any Decoder) throws {
@@ -62,6 +91,7 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
         terms = Set(stride(from: 0, to: bytes.count - 3, by: 4).map { bytes[$0..<$0 + 4].reduce(0) { $0 << 8 | UInt32($1) } })
         limit = try container.decode(Double.self, forKey: .limit)
         limitOfEmpty = try container.decodeIfPresent(Double.self, forKey: .limitOfEmpty)
+        lengths = try container.decodeIfPresent(ClosedRange<Int>.self, forKey: .lengths)
     }
 
     /// Encodes the hashes in ascending order, each as four bytes with the highest first.
@@ -71,12 +101,15 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
         try container.encode(Data(bytes), forKey: .terms)
         try container.encode(limit, forKey: .limit)
         try container.encodeIfPresent(limitOfEmpty, forKey: .limitOfEmpty)
+        try container.encodeIfPresent(lengths, forKey: .lengths)
     }
 
     /// - Parameter response: Nil for the laxest limit.
     package func isNovel(_ prompt: String, answeredWith response: String? = nil) -> Bool {
         let isEmpty = response == PassageVerifier.noAnswer || response.flatMap { try? JSONNode.read($0) }.map(Self.isEmpty) == true
-        return Self.novelty(of: prompt, beside: terms) ?? .infinity > (isEmpty ? limitOfEmpty ?? limit : limit)
+        let own = Self.terms(of: prompt)
+        if lengths?.contains(own.count) == false { return true }
+        return Self.novelty(of: own, beside: terms) ?? .infinity > (isEmpty ? limitOfEmpty ?? limit : limit)
     }
 
     /// Whether a value holds nothing but empty lists, objects and texts, and null.
@@ -89,8 +122,7 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
     }
 
     /// Nil for a prompt without any known term.
-    private static func novelty(of prompt: String, beside known: Set<UInt32>) -> Double? {
-        let own = terms(of: prompt)
+    private static func novelty(of own: [UInt32], beside known: Set<UInt32>) -> Double? {
         let unknown = own.count { !known.contains($0) }
         return unknown == own.count ? nil : Double(unknown) / Double(own.count + smoothing)
     }

@@ -40,12 +40,40 @@ package struct EncoderCheckpoint: Sendable {
 
     /// The tokens of one text or of a pair; if they exceed the context, the end of the longer text is left out.
     package func input(for texts: [String]) -> (input: BERT.Input, isTruncated: Bool) {
-        let room = configuration.contextLength - (texts.count > 1 ? tokenizer.pairSpecialCount : tokenizer.specialCount)
+        let room = room(for: texts)
         let read = texts.map { tokenizer.tokens(of: $0, most: room, lowercasing: configuration.lowercases) }
         guard read.count > 1 else { return (tokenizer.framed(read[0].ids).input, read[0].isTruncated) }
         let first = Array(read[0].ids.prefix(max(room / 2, room - read[1].ids.count)))
         let isTruncated = read.contains(where: \.isTruncated) || read[0].ids.count + read[1].ids.count > room
         return (tokenizer.framed(read[1].ids.prefix(room - first.count), after: first).input, isTruncated)
+    }
+
+    /// The tokens of one text or of a pair, in as many windows of equal length as they need.
+    ///
+    /// The shorter text of a pair stands in each window if it fills at most half of it. Beyond `mostTokens`, windows in the middle are
+    /// left out, so that a conversation keeps its newest turn.
+    package func windows(of texts: [String], mostTokens: Int) -> (inputs: [BERT.Input], isTruncated: Bool) {
+        let room = room(for: texts)
+        let ids = texts.map { tokenizer.tokens(of: $0, most: 16 * $0.utf8.count + 1, lowercasing: configuration.lowercases).ids }
+        let total = ids.reduce(0) { $0 + $1.count }
+        let repeated = ids.indices.filter { ids.count > 1 && ids[$0].count <= room / 2 }.min { ids[$0].count < ids[$1].count }
+        let fixed = repeated.map { ids[$0].count } ?? 0
+        // If both texts are divided, each part may be rounded up.
+        let free = room - fixed - (ids.count > 1 && repeated == nil ? 2 : 0)
+        let count = total <= room ? 1 : (total - fixed + free - 1) / free
+        let atEachEnd = max(1, mostTokens / configuration.contextLength / 2)
+        let inputs = (0..<count).filter { $0 < atEachEnd || $0 >= count - atEachEnd }.map { window -> BERT.Input in
+            let parts = ids.enumerated().map { place, all in
+                place == repeated ? all : Array(all[window * all.count / count..<(window + 1) * all.count / count])
+            }
+            return tokenizer.framed(parts[parts.count - 1], after: parts.count > 1 ? parts[0] : nil).input
+        }
+        return (inputs, inputs.count < count)
+    }
+
+    /// The tokens of a context that the special ones leave.
+    private func room(for texts: [String]) -> Int {
+        configuration.contextLength - (texts.count > 1 ? tokenizer.pairSpecialCount : tokenizer.specialCount)
     }
 
     /// The tokens of any number of words, in overlapping windows that each begin with the question.

@@ -7,7 +7,10 @@ import Foundation
 package struct TextFeatures: Sendable {
     /// The way in which a text is divided into terms; stored models depend on it.
     package enum Analyzer: Sendable {
+        /// The terms at the start of the text, up to a limit.
         case ngrams
+        /// The same with the word terms of the whole text.
+        case wholeNgrams
         /// The text is a list of terms with spaces between them.
         case listed
     }
@@ -71,6 +74,11 @@ package struct TextFeatures: Sendable {
     /// The vector of a text; terms outside the vocabulary are left out.
     func vector(of text: String) -> Vector { vector(of: Terms(of: text, analyzer: analyzer, limit: termLimit)) }
 
+    /// Whether the limit leaves out words of a text.
+    func cuts(_ text: String) -> Bool {
+        analyzer == .ngrams && 2 * text.utf8.count > termLimit && Terms(of: text, analyzer: analyzer, limit: termLimit).isCut
+    }
+
     private func vector(of terms: Terms) -> Vector {
         var (ids, wordCount, words, characters) = ([Int32](), 0, Float(0), Float(0))
         ids.reserveCapacity(terms.buckets.count)
@@ -118,25 +126,28 @@ extension TextFeatures {
     }
 }
 
-/// The distinct terms at the start of a text as hash buckets: word terms first, in even buckets, then character terms, in odd ones.
+/// The distinct terms of a text as hash buckets: word terms first, in even buckets, then character terms, in odd ones.
 private struct Terms {
     static let bucketCount = 1 << 22
 
     private(set) var buckets: [Int32] = []
+    /// Whether words were left out.
+    private(set) var isCut = false
 
     private static let space: UInt32 = 0x20
     private static let seed: UInt64 = 0xCBF2_9CE4_8422_2325
 
     init(of text: String, analyzer: TextFeatures.Analyzer, limit: Int) {
-        guard analyzer == .ngrams else {
+        guard analyzer != .listed else {
             let hashes = text.utf8.split(separator: UInt8(Self.space)).map { $0.reduce(Self.seed) { Self.mix($0, UInt64($1)) } }
             buckets = Self.distinct(hashes.map { Self.bucket($0) & ~1 })
             return
         }
-        let scalars = Self.words(in: text, scalarLimit: 8 * limit)
+        let (scalarLimit, wordLimit) = analyzer == .wholeNgrams ? (Int.max, Int.max) : (8 * limit, limit)
+        let scalars = Self.words(in: text, scalarLimit: scalarLimit)
         var (words, characters) = ([Int32](), [Int32]())
         var (start, previous) = (0, UInt64?.none)
-        for end in scalars.indices.dropFirst() where scalars[end] == Self.space && words.count < limit {
+        for end in scalars.indices.dropFirst() where scalars[end] == Self.space && words.count < wordLimit {
             let word = scalars[start + 1..<end].reduce(Self.seed) { Self.mix($0, UInt64($1)) }
             words.append(Self.bucket(word) & ~1)
             if let previous { words.append(Self.bucket(Self.mix(Self.mix(previous, 0), word)) & ~1) }
@@ -151,6 +162,7 @@ private struct Terms {
             (start, previous) = (end, word)
         }
         buckets = Self.distinct(words + characters)
+        isCut = start + 1 < scalars.count || text.utf8.count > scalarLimit && text.unicodeScalars.count > scalarLimit
     }
 
     static func isWord(_ bucket: Int32) -> Bool { bucket & 1 == 0 }

@@ -66,6 +66,9 @@ package struct WordClassifier: Sendable {
     /// The score of each output.
     package func scores(of text: String) -> [Float] { Self.floats(scores(of: features.vector(of: text))[...], count: classCount) }
 
+    /// Whether it reads only the beginning of a text.
+    package func cuts(_ text: String) -> Bool { features.cuts(text) }
+
     /// The probability of each class; they sum to 1.
     package func probabilities(of text: String) -> [Double] {
         let shares = Self.shares(of: scores(of: features.vector(of: text)), classCount: classCount)
