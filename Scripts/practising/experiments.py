@@ -8,11 +8,10 @@ import sys
 from dataclasses import dataclass
 from pathlib import Path
 
-from improving.jobs import Row, read_rows
+from improving.jobs import Row, read_rows, write_rows
 
-from .settings import SETTINGS
+from .settings import SETTINGS, VALIDATED, result_of
 
-MODEL = "ibm-granite/granite-4.0-350m"
 SCREENED_ROWS = 48
 # The training of a stage of `improve`, without a clock or a gate.
 STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
@@ -27,14 +26,17 @@ class Bench:
     data: Path
     work: Path
 
-    def call(self, setting: str, *arguments: str | Path) -> Row:
-        """Runs a command on one core, with the setting's check, and returns its result."""
-        check = ["--verifier", SETTINGS[setting].verifier, "--maximum-tokens", str(SETTINGS[setting].maximum_tokens)]
-        # A reward function runs with the first python3 on the path, which must be the one that has Reasoning Gym.
+    def run(self, *arguments: str | Path, cores: int) -> Row:
+        """Runs a command of the program, and returns its result."""
+        # A reward function or an environment runs with the first python3 on the path, which must be the one that has their packages.
         variables = os.environ | {"PATH": f"{Path(sys.executable).parent}{os.pathsep}{os.environ['PATH']}"}
-        command = [self.program, *arguments, *check, "--cores", "1", "--json"]
+        command = [self.program, *arguments, "--cores", str(cores), "--json"]
         result: Row = json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, env=variables).stdout)
         return result
+
+    def call(self, setting: str, *arguments: str | Path) -> Row:
+        """Runs a command on one core, with the setting's check and its limit of tokens."""
+        return self.run(*arguments, *SETTINGS[setting].check, "--maximum-tokens", str(SETTINGS[setting].maximum_tokens), cores=1)
 
     def files(self, name: str, setting: str) -> tuple[Path, Path, Path]:
         """An emptied folder for an experiment, and the training and validation files in it."""
@@ -42,6 +44,12 @@ class Bench:
         if folder.exists():
             shutil.rmtree(folder)
         return folder, *SETTINGS[setting].write(self.data, folder)
+
+
+def screened(bench: Bench, setting: str, validation: Path, *options: str) -> Row:
+    """The result of `eval` for the untrained model on some validation rows."""
+    model = ["--model", SETTINGS[setting].model, "--precision", "fastest"]
+    return bench.call(setting, "eval", "--test", validation, "--problems", str(SCREENED_ROWS), *model, *options)
 
 
 @dataclass(frozen=True)
@@ -56,9 +64,49 @@ class Screen:
 
     def measure(self, bench: Bench) -> Row:
         _, _, validation = bench.files(self.name, self.setting)
-        options = ["--model", MODEL, "--precision", "fastest", "--k", "8", "--problems", str(SCREENED_ROWS)]
-        result = bench.call(self.setting, "eval", "--test", validation, *options)
+        result = screened(bench, self.setting, validation, "--k", "8")
         return {key: result[key] for key in ("n", "greedy", "meanAtK", "passAtK")}
+
+
+@dataclass(frozen=True)
+class VoteScreen:
+    """A vote of eight responses of the untrained model, beside one sample and the greedy response."""
+
+    setting: str
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-votes"
+
+    def measure(self, bench: Bench) -> Row:
+        _, _, validation = bench.files(self.name, self.setting)
+        # Under a reward function only equal texts would vote together, so puzzles are checked like word problems.
+        write_rows(validation, [{"prompt": row["prompt"], "answer": result_of(row)} for row in read_rows(validation)])
+        result = screened(bench, "word-problems", validation, "--solver", "vote")
+        lead = result["greedy"]["difference"]
+        figures = {"n": result["n"], "voted": result["accuracy"]} | {key: result[key]["accuracy"] for key in ("sample", "greedy")}
+        return figures | {"lead": {"value": lead["estimate"], "low": lead["low"], "high": lead["high"]}}
+
+
+@dataclass(frozen=True)
+class RepairScreen:
+    """A second attempt of the untrained model after feedback, beside new samples with as many tokens."""
+
+    setting: str
+    feedback: str
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-repairs"
+
+    def measure(self, bench: Bench) -> Row:
+        _, _, validation = bench.files(self.name, self.setting)
+        result = screened(bench, self.setting, validation, "--attempts", "2", "--feedback", self.feedback, "--k", "2")
+        course = result["attempts"]["sampled"]
+        first, second = course["turns"]
+        figures = {"n": result["n"], "feedback": self.feedback, "first": first["accuracy"], "second": second["accuracy"]}
+        figures |= {"newSamples": course["newSamples"]["accuracy"], "lead": course["newSamples"]["difference"]}
+        return figures | {key: second[key] for key in ("made", "fixed", "broken")}
 
 
 @dataclass(frozen=True)
@@ -78,15 +126,16 @@ class Trial:
     def measure(self, bench: Bench) -> Row:
         folder, train, validation = bench.files(self.name, self.setting)
         store = ["--store", str(folder / "store")]
+        base = SETTINGS[self.setting].model
         figures: Row = {}
         if self.recipe:
             changes = [*STAGE, *(f"recipe.{change}" for change in self.changes.split())]
-            options = ["--task", str(train), "--model", MODEL, "--seed", str(self.seed), *store, "--set", *changes]
+            options = ["--task", str(train), "--model", base, "--seed", str(self.seed), *store, "--set", *changes]
             run = bench.call(self.setting, "run", self.recipe, *options)
             figures = {"recipe": self.recipe, "changes": self.changes, "seed": self.seed}
             figures |= {key: run[key] for key in ("tokensSampled", "tokensTrained")}
         responses = folder / "responses.jsonl"
-        model = ["--model", "last", *store] if self.recipe else ["--model", MODEL, "--precision", "fastest"]
+        model = ["--model", "last", *store] if self.recipe else ["--model", base, "--precision", "fastest"]
         result = bench.call(self.setting, "eval", "--test", validation, "--responses", responses, *model)
         answered = sorted(read_rows(responses), key=lambda row: row["prompt"])
         if has_content := SETTINGS[self.setting].has_content:
@@ -116,9 +165,12 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
     return Trial(setting, label, recipe, f"steps={responses // RESPONSES_PER_STEP} {changes} learningRate={written}")
 
 
-QUEUE: list[Screen | Trial] = [
-    *(Screen(setting) for setting in SETTINGS),
-    *(Trial(setting, "base") for setting in SETTINGS),
+QUEUE: list[Screen | VoteScreen | RepairScreen | Trial] = [
+    *(Screen(setting) for setting in VALIDATED),
+    *(Trial(setting, "base") for setting in VALIDATED),
+    *(VoteScreen(setting) for setting in ("word-problems", "puzzles")),
+    RepairScreen("programs", "tests"),
+    *(RepairScreen(setting, "verdict") for setting in ("instructions", "word-problems", "puzzles")),
     *(trial("instructions", method, 3e-5, responses=3200) for method in METHODS),
     *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),
     *(trial("instructions", method, rate, responses=3200) for method in METHODS for rate in (1e-5, 1e-4)),

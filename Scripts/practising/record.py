@@ -34,11 +34,56 @@ def gain(after: str, before: str) -> str:
     return f"{mean:+.1f} [{mean - margin:.1f}, {mean + margin:.1f}]"
 
 
+def points(estimate: Row) -> str:
+    return "{:.1f} [{:.1f}, {:.1f}]".format(*(100 * estimate[key] for key in ("value", "low", "high")))
+
+
+def accuracy(verdicts: str) -> str:
+    return f"{100 * verdicts.count('1') / len(verdicts):.1f}"
+
+
+def table(heading: str, rows: list[list[object]]) -> list[str]:
+    """The lines of a table after an empty one; none if it has no rows."""
+    lines = [f"| {heading} |", "|---" * (heading.count("|") + 1) + "|", *(f"| {' | '.join(map(str, row))} |" for row in rows)]
+    return ["", *lines] if rows else []
+
+
+def answering_tables(entries: dict[str, Row]) -> list[str]:
+    votes = [
+        [entry["setting"], entry["n"], *(points(entry[key]) for key in ("sample", "greedy", "voted", "lead"))]
+        for entry in entries.values()
+        if "voted" in entry
+    ]
+    repairs = [
+        [entry["setting"], entry["n"], entry["feedback"], f"{entry['fixed']} of {entry['made']}"]
+        + [points(entry[key]) for key in ("first", "second", "newSamples", "lead")]
+        for entry in entries.values()
+        if "fixed" in entry
+    ]
+    return [
+        *table("votes | n | one sample | greedy | vote of 8 | lead over greedy", votes),
+        *table("repairs | n | feedback | repaired | first attempt | second | new samples | lead over new samples", repairs),
+    ]
+
+
+def final_table(entries: dict[str, Row]) -> list[str]:
+    def cells(before: Row, after: Row) -> list[object]:
+        gains = [gain(after[key], before[key]) if key in after else "" for key in ("right", "content")]
+        counts = [f"{before[key]}, {after[key]}" for key in ("cutOff", "unscorable")]
+        return [len(after["right"]), accuracy(before["right"]), accuracy(after["right"]), *gains, *counts]
+
+    finals = {name: entry["tests"] for name, entry in entries.items() if "tests" in entry}
+    rows = [[name, test, *cells(pair["base"], pair["result"])] for name, tests in finals.items() for test, pair in tests.items()]
+    if {"agent-final", "agent-cloning"} <= finals.keys():
+        cloned, practised = (finals[name]["new-goals"]["result"] for name in ("agent-cloning", "agent-final"))
+        rows.append(["agent-final, with cloning as the control", "new-goals", *cells(cloned, practised)])
+    return table("final | test | n | control | result | gain | gain in content | cut off in each | unscorable in each", rows)
+
+
 def tables(entries: dict[str, Row]) -> str:
     lines = ["| screen | n | greedy | pass@1 | pass@8 |", "|---|--:|---|---|---|"]
     for entry in (entry for entry in entries.values() if "passAtK" in entry):
-        figures = [{key: 100 * share for key, share in entry[measure].items()} for measure in ("greedy", "meanAtK", "passAtK")]
-        cells = ["{value:.1f} [{low:.1f}, {high:.1f}]".format(**figure) for figure in figures]
+        cells = [points(entry[measure]) for measure in ("greedy", "meanAtK", "passAtK")]
         lines.append(f"| {entry['setting']} | {entry['n']} | {' | '.join(cells)} |")
     lines += [
         "",
@@ -47,8 +92,8 @@ def tables(entries: dict[str, Row]) -> str:
     ]
     for entry in (entry for entry in entries.values() if "right" in entry):
         right, base = entry["right"], entries.get(f"{entry['setting']}-base")
-        cells = [str(len(right)), f"{100 * right.count('1') / len(right):.1f}"]
+        cells = [str(len(right)), accuracy(right)]
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
-    return "\n".join(lines)
+    return "\n".join(lines + answering_tables(entries) + final_table(entries))
