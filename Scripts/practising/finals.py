@@ -1,6 +1,7 @@
 """The final experiments. A clock limits them, so they need two idle cores."""
 
 import json
+import shutil
 import sys
 from collections.abc import Callable
 from dataclasses import dataclass
@@ -28,6 +29,17 @@ def task_file(folder: Path, train: list[Row], held_out: list[Row]) -> Path:
     return path
 
 
+def export_adapter(bench: Bench, name: str, folder: Path) -> Row:
+    """Writes a result as a plain adapter. With its record of the learned job, `eval` would read the rows of any other job as that job."""
+    adapter = folder / "adapter"
+    if adapter.exists():
+        shutil.rmtree(adapter)
+    exported = bench.run("export", name, "--adapter", adapter, "--store", folder / "store", cores=1)
+    for file in adapter.glob("autodidact-*.json"):
+        file.unlink()
+    return exported
+
+
 def answers(bench: Bench, test: Test, rows: list[Row], model: list[str], folder: Path, cores: int) -> Row:
     """A model's greedy responses to a test with their verdicts, by prompt, and the number of those that were cut off."""
 
@@ -37,17 +49,18 @@ def answers(bench: Bench, test: Test, rows: list[Row], model: list[str], folder:
         responses.unlink(missing_ok=True)
         limits = ["--problems", str(len(rows)), "--maximum-tokens", str(test.maximum_tokens), "--precision", "fastest"]
         result = bench.run("eval", "--test", asked, "--responses", responses, *model, *test.check, *limits, cores=cores)
-        return {"cutOff": result.get("cutOff", 0), "responses": {row["prompt"]: row for row in read_rows(responses)}}
+        return {"cutOff": result.get("cutOff", 0), "responses": {row["prompt"].strip(): row for row in read_rows(responses)}}
 
     return once(folder / f"{test.name}.json", evaluate)
 
 
 def paired(test: Test, rows: list[Row], base: Row, result: Row) -> Row:
-    """The verdicts of both models in the order of the prompts. The result does not answer a row that it was trained on."""
-    prompts = sorted(result["responses"])
+    """The verdicts of both models in the order of the prompts."""
+    if base["responses"].keys() != result["responses"].keys():
+        raise ValueError(f"the saved responses of the base to {test.name} belong to other rows than those of the result")
 
     def verdicts(side: Row) -> Row:
-        responses = [side["responses"][prompt] for prompt in prompts]
+        responses = [response for _, response in sorted(side["responses"].items())]
         figures = {
             "right": "".join(str(int(response["label"] is True)) for response in responses),
             "cutOff": side["cutOff"],
@@ -55,10 +68,10 @@ def paired(test: Test, rows: list[Row], base: Row, result: Row) -> Row:
             "characters": round(sum(len(response["completion"]) for response in responses) / len(responses)),
         }
         if has_content := test.has_content:
-            asked = {row["prompt"]: row for row in rows}
+            asked = {row["prompt"].strip(): row for row in rows}
             # A response on which the check has failed would make the check of content fail too.
             content = (
-                each["label"] is not None and (each["label"] or has_content(each["completion"], asked[each["prompt"]]))
+                each["label"] is not None and (each["label"] or has_content(each["completion"], asked[each["prompt"].strip()]))
                 for each in responses
             )
             figures["content"] = "".join(str(int(verdict)) for verdict in content)
@@ -92,21 +105,31 @@ class Final:
 
     def train(self, bench: Bench, folder: Path) -> Row:
         """Trains the model, and returns its `id` in the store beside figures for the record."""
-        file = task_file(folder, *SETTINGS[self.setting].make(bench.data))
+        train, held_out = SETTINGS[self.setting].make(bench.data)
+        if self.setting == "instructions":
+            # Without a column for the reference, `improve` would take the column `topic` for labels to learn.
+            train, held_out = ([row | {"solution": row["constraints"]} for row in rows] for rows in (train, held_out))
+        file = task_file(folder, train, held_out)
         result = bench.run("improve", file, *self.options(folder), cores=self.cores)
         stages = [{key: stage[key] for key in ("recipe", "isPromoted", "n", "before", "after", "seconds")} for stage in result["stages"]]
-        return {"id": result["id"], "trainingSeconds": round(result["seconds"]["total"]), "stages": stages}
+        promotions = sum(stage["isPromoted"] for stage in stages)
+        return {"id": result["id"], "trainingSeconds": round(result["seconds"]["total"]), "promotions": promotions, "stages": stages}
 
     def measure(self, bench: Bench) -> Row:
         folder, base = bench.work / self.name, SETTINGS[self.setting].model
         trained = once(folder / "trained.json", lambda: self.train(bench, folder))
-        result = ["--model", trained.pop("id"), "--store", str(folder / "store")]
+        name, adapted = trained.pop("id"), []
+        if trained["promotions"]:
+            usage = once(folder / "exported.json", lambda: export_adapter(bench, name, folder))["usage"]
+            adapted = ["--model", base, "--adapter", str(folder / "adapter"), "--conversation", usage["conversation"]]
         tests = {}
         for test, rows in self.test_rows(bench).items():
             print(f"== {self.name}: {test.name}", file=sys.stderr)
             # All finals share the base's responses, so that it reads each test once.
             before = answers(bench, test, rows, ["--model", base], bench.work / "bases" / Path(base).name, self.cores)
-            tests[test.name] = paired(test, rows, before, answers(bench, test, rows, result, folder, self.cores))
+            # If no training was kept, the result is the base itself.
+            after = answers(bench, test, rows, adapted, folder, self.cores) if adapted else before
+            tests[test.name] = paired(test, rows, before, after)
         return {"model": base, "time": self.time} | trained | {"tests": tests}
 
 
@@ -123,7 +146,7 @@ class Cloning(Final):
     def train(self, bench: Bench, folder: Path) -> Row:
         file = task_file(folder, *demonstrated_goals())
         result = bench.run("run", "sft", "--task", file, *self.options(folder), cores=self.cores)
-        return {"id": result["runID"], "trainingSeconds": round(result["seconds"]["total"])}
+        return {"id": result["runID"], "trainingSeconds": round(result["seconds"]["total"]), "promotions": result["promotions"]}
 
 
 FINALS = [*(Final(setting) for setting in SETTINGS), Cloning("agent")]
