@@ -61,7 +61,7 @@ extension OpenedTask {
 
     /// The row of each problem with all its columns; none for a built-in task.
     private func wholeRows() throws -> [Problem.ID: String] {
-        if let task = rows as? JobTask { return task.job.wholeRows }
+        if let task = rows as? JobTask { return task.wholeRows }
         guard let file, let own = rows as? JSONLTask, file.harness == nil, FileManager.default.fileExists(atPath: file.path) else {
             return [:]
         }

@@ -224,9 +224,6 @@ package struct Job: Sendable, Hashable {
             split: row.split)
     }
 
-    /// The whole row of each problem, as far as the rows keep their columns.
-    package var wholeRows: [Problem.ID: String] { rows.reduce(into: [:]) { $0[problem(of: $1).id] = $1.columns } }
-
     /// The job as a release before format 6 wrote it.
     package var withoutColumns: Job {
         guard header.keepsColumns == true else { return self }
@@ -295,12 +292,16 @@ public struct JobTask: TaskFamily {
     /// The problems that have an answer, in the order of the rows.
     package let problems: [Problem]
     package let rowVerifier: any RowVerifier
+    /// The whole row of each problem, as far as the rows keep their columns.
+    package let wholeRows: [Problem.ID: String]
     private let rows: [Problem.ID: Job.Row]
 
     /// The task of a job; `verifier` must be the one that the job's kind names.
     package init(_ job: Job, verifier: any RowVerifier) {
         let all = job.rows.map(job.problem)
-        let verifier = verifier.reading { job.wholeRows }
+        let whole: [Problem.ID: String] = zip(all, job.rows).reduce(into: [:]) { $0[$1.0.id] = $1.1.columns }
+        let verifier = verifier.reading { whole }
+        wholeRows = whole
         (self.job, rowVerifier) = (job, verifier)
         problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)
         unlabelledProblems = zip(all, job.rows).filter { $1.reference == nil }.map(\.0)
