@@ -346,16 +346,6 @@ extension OpenedTask {
     }
 }
 
-extension JSONLTask {
-    /// A note on how numeric answers were mapped to choices; nil if that is unambiguous.
-    package var placesNote: String? {
-        doubtfulPlace.map {
-            "answers such as \($0) are positions that count from 0, and none is 0 or the number of the choices; if yours count "
-                + "from 1, write letters instead"
-        }
-    }
-}
-
 extension ReadNumber {
     /// A note on answers whose number was extracted from among other words; nil if there are none.
     package static func note(on found: [ReadNumber], of answers: Int, unit: RowUnit) -> String? {

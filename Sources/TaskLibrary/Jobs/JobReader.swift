@@ -133,6 +133,7 @@ package struct JobReader {
         }
         let usable = try await read(sources, of: main, by: reader)
         var rows = usable.rows
+        reader.census = usable.census
         if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
@@ -267,7 +268,7 @@ package struct JobReader {
 
     /// The rows of a file that can be used, and the chats among them that were cut; a few unusable rows are left out with a note.
     private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> (
-        rows: [Job.Row], cut: [FirstCalls.Chat]
+        rows: [Job.Row], cut: [FirstCalls.Chat], census: ChoiceCensus
     ) {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         var reader = reader
@@ -276,6 +277,7 @@ package struct JobReader {
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
         notes += parsed.notes
         let reading = try reader.reading(of: parsed.file, first: sources.map(\.fields))
+        if let answer = reading.census.doubtfulNumber { notes.append("\(name): " + JSONLTask.placesNote(on: answer)) }
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()
         var gaps: [(line: Int, mark: String)] = []
@@ -338,7 +340,7 @@ package struct JobReader {
         }
         let calls = FirstCalls(rows, sources: sources, header: job.header, file: name, areGoals: options.areGoals)
         notes += calls.notes
-        return (rows: calls.rows, cut: calls.cut)
+        return (rows: calls.rows, cut: calls.cut, census: reading.census)
     }
 
     /// A random part of a very large file.

@@ -12,6 +12,8 @@ struct JobRowReader {
     var missing: MissingValues?
     /// Whether a row without a worked solution has no response to learn.
     var needsSolution = false
+    /// The way in which the training file names its choices; nil until that file has been read.
+    var census: ChoiceCensus?
 
     /// The facts that hold for a whole file, such as its decimal sign and whether choices count from 0.
     func reading(of file: RowFile, first rows: [JobFields]) throws(TaskFileError) -> RowReading {
@@ -22,7 +24,8 @@ struct JobRowReader {
             return stated.compactMap { header.columns.readableAnswer(in: $0)?.value }
         }
         do {
-            return try RowReading(of: file, fields: RowFields(prompt: "prompt", answer: answer), verifier: verifier, answers: answers)
+            let fields = RowFields(prompt: "prompt", answer: answer)
+            return try RowReading(of: file, fields: fields, verifier: verifier, answers: answers, after: census)
         } catch {
             throw TaskFileError(file: file.name, fault: error)
         }

@@ -90,9 +90,9 @@ struct ChoiceList: Sendable, Hashable {
     /// If the answer is ambiguous, `census` decides by the answers of the other rows; if these leave it open, nothing is guessed.
     func letter(ofAnswer answer: JSONNode, field: String, census: ChoiceCensus = ChoiceCensus()) throws(TaskFileFault) -> String {
         let written = answer.anything
-        if let place = labels?.firstIndex(of: written.withoutOuterSpace) { return Self.letter(place) }
+        if !answer.isWhole, let place = place(named: answer) { return Self.letter(place) }
         let found = readings(of: answer)
-        if let reading = census.reading(of: answer, among: found) { return Self.letter(reading) }
+        if let reading = census.reading(of: answer, among: found, hasNames: labels != nil) { return Self.letter(reading) }
         let letters = Set(found.flatMap(\.value)).sorted().map(Self.letter)
         let shown = String(written.collapsingSpace.prefix(40))
         if letters.count > 1 { throw .ambiguousChoice(value: shown, letters: letters) }
@@ -102,8 +102,8 @@ struct ChoiceList: Sendable, Hashable {
         throw .notAChoice(field: field, value: shown, last: Self.letter(texts.count - 1))
     }
 
-    /// Whether the row calls a choice by this answer.
-    func hasLabel(_ answer: JSONNode) -> Bool { labels?.contains(answer.anything.withoutOuterSpace) == true }
+    /// The index of the choice that the row calls by this answer; nil if there is none.
+    func place(named answer: JSONNode) -> Int? { labels?.firstIndex(of: answer.anything.withoutOuterSpace) }
 
     /// The indices of the choices that an answer may name, for each reading of it.
     func readings(of answer: JSONNode) -> [ChoiceReading: [Int]] {
@@ -114,6 +114,7 @@ struct ChoiceList: Sendable, Hashable {
         if case .number = answer { found[.value] = equal.filter(numbers.contains) }
         if let letter = Self.stated(written) { found[.letter] = texts.indices.filter { Self.letter($0) == letter } }
         if answer.isWhole, let number = Int(text) {
+            found[.name] = place(named: answer).map { [$0] }
             found[.fromZero] = texts.indices.filter { $0 == number }
             found[.fromOne] = texts.indices.filter { $0 + 1 == number }
         }

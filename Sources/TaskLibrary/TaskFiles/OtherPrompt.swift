@@ -108,7 +108,8 @@ enum OtherPrompt {
         {
             return ("a", .array(small))
         }
-        return numbered(in: members, by: letters.map { $0.lowercased() }) ?? numbered(in: members, by: (1...26).map(String.init))
+        let first = members.keys.contains { $0.hasSuffix("0") } ? numbered(in: members, by: (0...25).map(String.init)) : nil
+        return numbered(in: members, by: letters.map { $0.lowercased() }) ?? first ?? numbered(in: members, by: (1...26).map(String.init))
     }
 
     /// Choices in columns such as `option_a`, `Option B` and `choice3`, in the order of their names.

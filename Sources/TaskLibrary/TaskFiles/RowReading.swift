@@ -19,10 +19,11 @@ struct RowReading: Sendable {
     ///   - verifier: The verifier of the rows; nil to infer it from their fields.
     ///   - runner: The runner of programs, in case the rows ask for programs.
     ///   - answers: Returns the answers that decide `vectorWidth`; nil for a sample of the file's.
+    ///   - earlier: The census of the training file, if this is its test file.
     /// - Throws: `noRule` if no verifier can be inferred, `unclearPlaces` if indices may begin at 0 or at 1, `unclearNumber`.
     init(
         of file: RowFile, fields: RowFields, verifier: (any RowVerifier)?, runner: (() -> any ProgramRunner)? = nil,
-        answers: (() -> [JSONNode])? = nil
+        answers: (() -> [JSONNode])? = nil, after earlier: ChoiceCensus? = nil
     ) throws(TaskFileFault) {
         self.fields = fields
         numbers = verifier is ScoreVerifier ? file.numbers.ofScores : file.numbers
@@ -68,6 +69,7 @@ struct RowReading: Sendable {
             census.count(answer.value, among: choices)
             field = field ?? answer.field
         }
+        if let earlier { census.breakTies(by: earlier) }
         if census.isUnclear, let example = census.example {
             throw .unclearPlaces(field: field ?? RowFields.defaultAnswer, value: example, layout: file.layout)
         }
