@@ -18,6 +18,8 @@ struct RowSurvey {
     private var substitutes: [(learned: String, given: String)] = []
     /// The names in lower case by which the header is found.
     private let headerNames: Set<String>
+    /// The names in lower case of the columns that may hold lists of tokens.
+    private let tokenColumns: Set<String>
     /// The separator of the output; nil for JSON lines.
     private let separator: Character?
     private var unit = RowUnit.line
@@ -33,6 +35,7 @@ struct RowSurvey {
         kind = header.kind
         layout = named
         headerNames = JobColumns.usualNames.union(named.prompt.map { $0.lowercased() })
+        tokenColumns = named.joinsTokens == true ? Set(JobColumns.tokenNames + named.prompt.map { $0.lowercased() }) : []
         contentHash = try InputFile(path, kind: "file of rows").contentHash()
         var stream = try stream()
         var prompts = 0
@@ -96,7 +99,7 @@ struct RowSurvey {
 
     /// The rows from the beginning, with the empty ones.
     func stream() throws -> RowStream {
-        var stream = try RowStream(path: path, promptColumns: headerNames)
+        var stream = try RowStream(path: path, promptColumns: headerNames, tokenColumns: tokenColumns)
         stream.keepsEmptyRows = true
         return stream
     }

@@ -13,6 +13,8 @@ package struct ColumnNames {
     package var acceptsAnyName = false
     /// Whether a first line of one cell may be a title above such a header, and not the name of a column of texts.
     package var mayHaveTitle = true
+    /// The columns, in lower case, whose cells are lists of tokens; an object with such a list is one row, and not a table of columns.
+    package var tokenColumns: Set<String> = ["tokens"]
     /// Whether the columns of delimited text without a header are named by their content.
     private(set) var infersNames = false
 

@@ -53,10 +53,14 @@ package struct RowStream: Sendable {
 
     /// Opens a file and reads its header.
     ///
-    /// - Parameter promptColumns: Names in lower case that identify the header, besides the usual ones.
+    /// - Parameters:
+    ///   - promptColumns: Names in lower case that identify the header, besides the usual ones.
+    ///   - tokenColumns: Names in lower case of columns that hold lists of tokens, besides `tokens`.
     /// - Throws: `TaskFileError` for a fault of the file as a whole.
-    package init(path: String, promptColumns: Set<String>) throws {
-        try self.init(path: path, promptColumns: promptColumns, chunkSize: 1 << 18, headSize: 1 << 20)
+    package init(path: String, promptColumns: Set<String>, tokenColumns: Set<String> = []) throws {
+        var names = ColumnNames(whole: promptColumns, infersNames: true)
+        names.tokenColumns.formUnion(tokenColumns)
+        try self.init(path: path, names: names, chunkSize: 1 << 18, headSize: 1 << 20)
     }
 
     /// Opens a table whose header may have any names.

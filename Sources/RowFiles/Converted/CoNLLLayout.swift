@@ -17,7 +17,7 @@ struct CoNLLLayout {
         let end = start.count == text.count ? start.endIndex : start.lastIndex(of: UInt8(ascii: "\n")) ?? start.startIndex
         let sentences = Self.sentences(in: start[..<end])
         let all = Array(sentences.joined())
-        guard sentences.count > 1, all.count >= 2 * sentences.count else { return nil }
+        guard sentences.count > 1 || Self.isOneSentence(all), all.count >= 2 * sentences.count else { return nil }
         let width = all[1].cells.count
         let lines = all.dropFirst().map(\.cells).filter { $0.count == width }
         guard width > 1, 10 * lines.count >= 9 * (all.count - 1) else { return nil }
@@ -72,6 +72,12 @@ struct CoNLLLayout {
             sentences[sentences.count - 1].append((number: index + 1, cells: cells))
         }
         return sentences.filter { !$0.isEmpty }
+    }
+
+    /// Whether lines without a blank one are a tagged sentence: they have no header, and are too few to be a table to learn from.
+    private static func isOneSentence(_ lines: [Line]) -> Bool {
+        let tags: [String] = lines.compactMap(\.cells.last)
+        return lines.count < 40 && tags.allSatisfy(isSpanTag) && tags.contains("O") && tags.contains { $0 != "O" }
     }
 
     /// Whether a cell is a tag of the schemes IOB, IOBES or BILOU.

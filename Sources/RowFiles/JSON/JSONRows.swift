@@ -69,6 +69,7 @@ struct JSONRows {
     private static func content(of object: ArraySlice<UInt8>, names: ColumnNames, depth: Int = 0) throws(JSONCutter.Gap) -> Content {
         let members = try JSONCutter.members(of: object)
         if members.isEmpty || members.contains(where: { names.isPrompt($0.name) && isPrompt($0.value) }) { return .row }
+        if depth == 0, members.contains(where: { isOneCell($0.value, of: $0.name, names: names) }) { return .row }
         if let table = try split(members) { return .rows(table) }
         var lists: [(name: String, rows: [ArraySlice<UInt8>], isLikely: Bool)] = []
         for (name, value) in members where value.first == UInt8(ascii: "[") {
@@ -109,6 +110,13 @@ struct JSONRows {
         if value.first == UInt8(ascii: "\"") { return true }
         guard let first = try? JSONCutter.elements(of: value).first, let parts = try? JSONCutter.members(of: first) else { return false }
         return parts.contains { $0.name == "role" || $0.name == "from" }
+    }
+
+    /// Whether a list is the tokens of one sentence or the messages of one chat, and not a column or a list of rows.
+    private static func isOneCell(_ value: ArraySlice<UInt8>, of name: String, names: ColumnNames) -> Bool {
+        guard value.first == UInt8(ascii: "[") else { return false }
+        if name == "conversation" { return isPrompt(value) }
+        return names.tokenColumns.contains(name.lowercased()) && value.dropFirst().first { !$0.isSpace } == UInt8(ascii: "\"")
     }
 
     /// Whether an object has a prompt, or a row that has.

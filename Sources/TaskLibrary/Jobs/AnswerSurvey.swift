@@ -68,11 +68,11 @@ struct AnswerSurvey {
         if needsPassageVerifier { return .passages }
         if listsAlternatives { return isFreeText && !quotesPassages ? .text : .shortAnswers }
         if column == JobFields.referencesName && isFreeText { return .text }
-        if share(Self.isJSON) > 0.9 { return listsLabels ? .labelSets : .objects }
-        if share({ $0.contains("####") }) > 0.5 {
-            if share({ AnswerRule.number.reference(Self.markedResult(in: $0)) != nil }) >= 0.9 { return .numbers }
+        if areJSON { return listsLabels ? .labelSets : .objects }
+        if share({ AnswerNotation.markedResult(in: $0) != nil }) > 0.5 {
+            if share({ AnswerNotation.markedResult(in: $0).flatMap { AnswerRule.number.reference($0) } != nil }) >= 0.9 { return .numbers }
             // In Markdown the mark begins a heading, which more lines follow.
-            return share({ Self.markedResult(in: $0).contains(where: \.isNewline) }) > 0.5 ? .text : .math
+            return share({ AnswerNotation.markedResult(in: $0)?.contains(where: \.isNewline) == true }) > 0.5 ? .text : .math
         }
         if share({ $0.contains(#"\boxed"#) }) > 0.5 { return .math }
         return hasEquations ? .calculations : kindOfPlainAnswers
@@ -83,6 +83,8 @@ struct AnswerSurvey {
         switch kind {
         case .labels where areVectors, .shortAnswers where areVectors, .objects where areVectors:
             return "an answer is right only as a whole; if it has 0 or 1 for each label, add --kind label-sets"
+        case .exact where areBracketed, .text where areBracketed:
+            return "the answers are in brackets but are not JSON, so they are learned as text; for lists or objects, write valid JSON"
         case .labelSets where areVectors:
             return "each answer has 0 or 1 for each label; if it is right only as a whole, add --kind objects"
         case .labels:
@@ -100,7 +102,7 @@ struct AnswerSurvey {
             let joined = labels.filter { Self.parts(of: $0).count > 1 && Self.parts(of: $0).allSatisfy { labels.contains($0) } }
             return joined.min().map { "'\($0.shown)' counts as one label; if a cell may hold several labels, add --kind label-sets" }
         case .labelSets where columns.answers == nil:
-            let other = share(Self.isJSON) > 0.9 ? "if the order counts, add --kind objects" : "if a cell is one label, add --kind labels"
+            let other = areJSON ? "if the order counts, add --kind objects" : "if a cell is one label, add --kind labels"
             let blanks = answers.count < rows.count ? "; an empty cell is an unknown answer, so write [] for no label" : ""
             return "each answer is a set of labels in any order; " + other + blanks
         case .labelSets where answers.count < rows.count:
@@ -133,8 +135,14 @@ struct AnswerSurvey {
         if isNumeric && share({ $0.wholeMatch(of: /0[0-9]+/) != nil }) == 0 { return .numbers }
         if respellsPrompts { return .exact }
         let isText = isFreeText && !quotesPassages
-        if medianWords < Self.wordsOfProse && share({ $0.contains(/\\[a-z]{2,}|\^/) }) > (isText ? 0.5 : 0.1) { return .math }
-        return isText || callsToolsEarlier ? .text : .shortAnswers
+        if medianWords < Self.wordsOfProse, case let marked = share(AnswerNotation.looksLikeFormula), marked > (isText ? 0.5 : 0.1),
+            2 * share(AnswerNotation.isFormula) > marked
+        {
+            return .math
+        }
+        if isText || callsToolsEarlier { return .text }
+        // The verifier of short answers ignores most signs.
+        return share(AnswerNotation.isSymbolic) > 0.1 && !quotesPassages ? .exact : .shortAnswers
     }
 
     private func share(_ test: (String) -> Bool) -> Double { shareOfRows { test($0.text) } }
@@ -146,17 +154,13 @@ struct AnswerSurvey {
 
     // MARK: - Structured answers
 
-    private static func isJSON(_ text: String) -> Bool {
-        text.hasPrefix("{") && text.hasSuffix("}") || text.hasPrefix("[") && text.hasSuffix("]") || text.hasPrefix("```json")
-    }
+    private var areBracketed: Bool { share(AnswerNotation.looksLikeJSON) > 0.9 }
+
+    /// Whether the answers are meant as JSON, so that the few that cannot be parsed are faults of their rows.
+    private var areJSON: Bool { areBracketed && share(AnswerNotation.isJSON) > 0.5 }
 
     private static func hasChoices(_ row: JobFields) -> Bool {
         ((try? TaskRow.choices(in: row.members, fields: RowFields(), verifier: AnswerVerifier(.choice))) ?? nil) != nil
-    }
-
-    private static func markedResult(in text: String) -> String {
-        guard let mark = text.ranges(of: "####").last else { return "" }
-        return String(text[mark.upperBound...]).withoutOuterSpace
     }
 
     private var callsTools: Bool {
@@ -243,7 +247,7 @@ struct AnswerSurvey {
         if areVectors { return isNamedLikeSets }
         let lists: [[JSONNode]] = sample.map { $0.value.elements ?? [$0.value] }
         let items: [[String]] = lists.map { list in list.map { LabelVerifier.key($0.anything) } }
-        return !items.joined().contains(where: Self.isJSON) && areSets(items)
+        return !items.joined().contains(where: AnswerNotation.isJSON) && areSets(items)
     }
 
     /// Whether cells hold several labels with a separator between them.
@@ -252,6 +256,8 @@ struct AnswerSurvey {
         let joined = cells.filter { $0.count > 1 }
         // `3,5` may be a decimal number.
         guard 50 * joined.count >= cells.count, !isNumeric || joined.contains(where: { $0.count > 2 }) else { return false }
+        // The brackets of `[a, b]` would become parts of the labels.
+        if share(AnswerNotation.isEnclosed) > 0.9 { return false }
         var places: [String: Set<Int>] = [:]
         for cell in cells {
             for (place, part) in cell.enumerated() { places[part, default: []].insert(cell.count == 1 ? -1 : place) }

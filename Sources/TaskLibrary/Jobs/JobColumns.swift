@@ -67,7 +67,7 @@ package struct JobColumns: Sendable, Hashable, Codable {
     static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
     /// Names of a column whose value is computed from the prompt, and gives the answer.
     static let equationNames = ["equation", "expression", "formula", "calculation"]
-    static let tokenNames = ["tokens", "words"]
+    package static let tokenNames = ["tokens", "words"]
     static let queryNames = ["query", "sql", "sql_query", "gold_sql"]
     static let resultNames = ["result", "results", "rows", "answer"]
     /// Names that mean a query's result only beside a column of queries.
