@@ -67,7 +67,8 @@ public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
     fileprivate var format: Int {
         switch self {
         case .labels, .shortAnswers, .objects, .numbers, .math, .choices, .queries, .programs, .preferences, .toolCalls: 2
-        case .text, .labelSets, .scores, .entities, .passages, .calculations, .exact: 5
+        case .text, .labelSets, .scores, .entities, .calculations, .exact: 5
+        case .passages: 7
         }
     }
 }
@@ -262,12 +263,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...6 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...7 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...6 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 6; use a newer release")
+        guard 1...7 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 7; use a newer release")
         }
     }
 }
@@ -300,7 +301,7 @@ public struct JobTask: TaskFamily {
     package init(_ job: Job, verifier: any RowVerifier) {
         let all = job.rows.map(job.problem)
         let whole: [Problem.ID: String] = zip(all, job.rows).reduce(into: [:]) { $0[$1.0.id] = $1.1.columns }
-        let verifier = verifier.reading { whole }
+        let verifier: any RowVerifier = verifier is PassageVerifier ? PassageVerifier(of: job.header) : verifier.reading { whole }
         wholeRows = whole
         (self.job, rowVerifier) = (job, verifier)
         problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)

@@ -18,11 +18,61 @@ enum WordMeasures {
         return content.isEmpty ? words : content
     }
 
+    /// The words of an answer as in `answerWords`, and the signs and letters that change its meaning, as in `1.5`, `-5`, `C++`, `type A`.
+    static func exactWords(in text: String) -> [Substring] {
+        let characters = Array(unwrapped(text))
+        var tokens: [Substring] = []
+        var run = ""
+        for (index, character) in characters.enumerated() {
+            if !character.isPunctuation && !character.isSymbol {
+                run.append(character)
+            } else if let sign = sign(at: index, in: characters) {
+                tokens += IndexedText.words(in: run) + [Substring(sign)]
+                run = ""
+            }
+        }
+        tokens += IndexedText.words(in: run)
+        if tokens.isEmpty { return text.split(whereSeparator: \.isWhitespace) }
+        // An article precedes a word; elsewhere `a` is a letter.
+        let kept = tokens.indices.filter { index in
+            !articles.contains(tokens[index])
+                || tokens.dropFirst(index + 1).first?.contains { $0.isLetter || $0.isNumber || $0.isCurrencySymbol } != true
+        }
+        return kept.map { tokens[$0] }
+    }
+
+    /// A text without a final full stop, and without the quotes or marks of emphasis around it.
+    private static func unwrapped(_ text: String) -> Substring {
+        var bare = text[...]
+        if bare.last == "." { bare.removeLast() }
+        while bare.count > 2, let first = bare.first, first == bare.last, "*_`\"'".contains(first) { bare = bare.dropFirst().dropLast() }
+        return bare
+    }
+
+    /// The usual spelling of a punctuation mark or symbol; nil if it does not change the meaning at its place.
+    private static func sign(at index: Int, in characters: [Character]) -> String? {
+        let character = characters[index]
+        let before: Character = index > 0 ? characters[index - 1] : " "
+        let after: Character = index + 1 < characters.count ? characters[index + 1] : " "
+        let followsWord = before.isLetter || before.isNumber
+        if "-‐‑‒–−".contains(character) {
+            let isSign = (isDigit(after) || after.isCurrencySymbol || after == ".") && !followsWord
+            let isGrade = before.isUppercase && after.isWhitespace
+            return isSign || isGrade || isDigit(before) && isDigit(after) ? "-" : nil
+        }
+        if isDigit(before) && isDigit(after) {
+            let groupsThousands = character == "," && characters[(index + 1)...].prefix(while: isDigit).count == 3
+            return groupsThousands ? nil : String(character)
+        }
+        if character == "." { return isDigit(after) && !followsWord ? "." : nil }
+        return character.isSymbol && character != "`" && character != "´" || "#%‰*@′″".contains(character) ? String(character) : nil
+    }
+
     /// SQuAD's F1 of words with the best reference, 0…1; "no answer" shares no words with an answer.
-    static func wordF1(of response: String, references: [String]) -> Double {
-        let words = answerWords(in: response)
-        let refusal = answerWords(in: PassageVerifier.noAnswer)
-        let comparable = references.map { answerWords(in: $0) }.filter { ($0 == refusal) == (words == refusal) }
+    static func wordF1(of response: String, references: [String], split: (String) -> [Substring] = WordMeasures.answerWords) -> Double {
+        let words = split(response)
+        let refusal = split(PassageVerifier.noAnswer)
+        let comparable = references.map(split).filter { ($0 == refusal) == (words == refusal) }
         return comparable.map { MatchCounts(words, expected: $0).f1 }.max() ?? 0
     }
 

@@ -2,21 +2,30 @@ package import Autodidact
 import Texts
 
 /// A verifier of questions on a passage: SQuAD's exact match, with its F1 of words as partial credit.
+///
+/// Unlike in SQuAD, signs that change the meaning count, so `15` is not `1.5`, and `C` is not `C++`.
 package struct PassageVerifier: ReferenceVerifier {
     package static let card = RowVerifierCard(
         names: ["passage"], summary: "passage (the response has the words of an answer, or is 'no answer' if the row lists none)",
         check: "tries each row's answer as a response")
 
-    package let version = "passage/1"
+    /// False for the rules of stored jobs, which drop all punctuation.
+    private var keepsSigns = true
+
+    package var version: String { keepsSigns ? "passage/2" : "passage/1" }
     package let isGraded: Bool? = true
 
     package init() {}
 
+    /// The verifier by which a job is judged: a stored one keeps its rules.
+    init(of header: Job.Header) { keepsSigns = header.kind != .passages || header.autodidactJob >= 7 }
+
     package func verdict(onAnswer answer: String, reference: String) -> Verdict {
         let references = TextVerifier.texts(in: reference)
-        let words = WordMeasures.answerWords(in: answer)
-        if references.contains(where: { WordMeasures.answerWords(in: $0) == words }) { return .correct }
-        return partly(WordMeasures.wordF1(of: answer, references: references), "the response is not the passage's answer")
+        let split: (String) -> [Substring] = keepsSigns ? WordMeasures.exactWords : WordMeasures.answerWords
+        let words = split(answer)
+        if references.contains(where: { split($0) == words }) { return .correct }
+        return partly(WordMeasures.wordF1(of: answer, references: references, split: split), "the response is not the passage's answer")
     }
 
     /// The response to a question that the passage does not answer, and its reference.
