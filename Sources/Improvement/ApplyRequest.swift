@@ -153,7 +153,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         if let note = winner.note { environment.notify(note) }
         try environment.checkKeys(for: [])
         let survey = try RowSurvey(
-            of: file, header: (winner.header.columns, winner.header.kind), promptField: promptField, separator: separator,
+            of: file, header: (winner.header.columnsOfNewRows, winner.header.kind), promptField: promptField, separator: separator,
             notify: environment.notify)
         let predictor = try winner.predictor(cores: environment.cores)
         let labels: [String] = try addsProbabilities ? LabelProbabilities.labels(of: predictor, named: run) : []
@@ -306,7 +306,7 @@ struct AnswerSource {
 
     /// The columns and the kind of the rows that the model learned from.
     var header: (columns: JobColumns, kind: JobKind) {
-        if let card { return (card.job.columns, card.job.kind) }
+        if let card { return (card.job.columnsOfNewRows, card.job.kind) }
         var columns = JobColumns()
         columns.isFlat = isFlat
         columns.isTaskFile = true

@@ -87,6 +87,7 @@ extension PreparedJob {
         if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
         try await self.init(request.task, for: reading, host: host)
         try await unlearnReferences(host: host)
+        try await noteRoundTrip(host: host)
         if let sure = request.sure, let warning = try Certification.check(accuracy: sure, for: job, isAtEndpoint: request.isAtEndpoint) {
             environment.notify(warning)
         }
@@ -149,9 +150,7 @@ extension PreparedJob {
 }
 
 extension JobTask {
-    /// The most rows whose own answers are judged within the time limit; `check` has no such limit.
-    private static let mostJudgedRows = 1_000
-    /// The same for tests and programs, which may be slow.
+    /// The most rows whose own answers are judged by tests or a program, which may be slow; `check` runs all tests.
     fileprivate static let triedSolutions = 8
 
     /// Judges the rows' own answers, and returns a note on the faulty ones; nil if none is found.
@@ -165,7 +164,7 @@ extension JobTask {
         // Queries have run when the rows were read, and preferences are ranked.
         guard card.judge == .rules, !card.startsProcesses, kind != .queries, kind != .preferences else { return nil }
         var faults: [(row: Job.Row, reason: String)] = []
-        for problem in problems.prefix(Self.mostJudgedRows) {
+        for problem in problems {
             try Task.checkCancellation()
             guard let row = self.row(of: problem) else { continue }
             for response in row.responses {
@@ -173,8 +172,8 @@ extension JobTask {
             }
         }
         guard let first = faults.first else { return nil }
-        let count = (problems.count > Self.mostJudgedRows ? "at least " : "") + counted(faults.count, "faulty answer")
-        return "\(count) kept (\(files.place(of: first.row)): \(first.reason)); correct or delete such rows"
+        return
+            "\(counted(faults.count, "faulty answer")) kept (\(files.place(of: first.row)): \(first.reason)); correct or delete such rows"
     }
 
     /// The fault of a row's own answer; nil if it has none.

@@ -107,8 +107,9 @@ struct RowSurvey {
     /// The conversation of a row; nil if it has no prompt.
     func prompt(of row: StreamedRow) throws(TaskFileError) -> AskedConversation? {
         if row.members.isEmpty { return nil }
-        var members = row.members
-        for (learned, given) in substitutes { members[learned] = JobColumns.value(of: given, in: row.members) }
+        let whole = layout.restoringMarks(in: row.members) { row.fields }
+        var members = whole
+        for (learned, given) in substitutes { members[learned] = JobColumns.value(of: given, in: whole) }
         do { return try layout.conversation(in: members, kind: kind) } catch {
             throw TaskFileError(file: path, line: row.number, unit: unit, fault: error)
         }

@@ -212,7 +212,12 @@ public struct TaskExamination: Sendable, Encodable {
         rareLabels = rare.isEmpty ? nil : rare
         let rareName = (opened.rows as? JobTask)?.job.header.codec?.kind == .entities ? "entity type" : "label"
         let added: [String?] = [Self.remark(onRare: rare, named: rareName), leavesOut ? omission : nil]
-        remarks = task.remarks + added.compactMap(\.self)
+        var readings: [String] = []
+        if let rows = opened.rows as? JobTask, let files = opened.prepared?.files {
+            readings = try await RoundTrip(of: rows).notes(place: files.place(of:))
+            if let missing = rows.job.noteOnMissingCodec(place: files.place(of:)) { readings.append(missing) }
+        }
+        remarks = task.remarks + readings + added.compactMap(\.self)
         let longest = leavesOut ? nil : longestPrompt
         refusal = Self.refusal(task, faults: faults.count, solutions: solutions, longest: longest, contextLength: context)
         if refusal == nil { ranking = await JudgeRanking(of: task) }

@@ -96,6 +96,7 @@ package struct PreparedJob: Sendable {
         job.header.columns.impliedAnswer = nil
         job.header.columns.unread = nil
         job.header.columns.decisive = nil
+        job.header.columns.keepsText = nil
         if JobMeasure.primary(for: job.header) == nil { job.header.codec = nil }
     }
 
@@ -166,6 +167,13 @@ package struct PreparedJob: Sendable {
         for index in indices { job.rows[index].response = nil }
         job.header.codec = nil
         notes.append(note)
+    }
+
+    /// Adds notes on the given answers that would not come back from a predictor.
+    package mutating func noteRoundTrip(host: ProgramHost) async throws {
+        guard job.header.verifier == nil, job.header.harness == nil, job.header.codec != nil || job.header.kind == .choices else { return }
+        let found = try await RoundTrip(of: try JobTask(job, programs: host)).notes(place: files.place(of:))
+        notes += found
     }
 
     /// Writes the system message, and returns the notes on it.

@@ -174,10 +174,16 @@ struct AnswerSurvey {
         sample.contains { answer in columns.readableQuestion(in: answer.row)?.turns.contains { !$0.calls.isEmpty } == true }
     }
 
-    /// Whether the answers are IOB tags with spaces between them.
+    /// Whether the answers are tags with spaces between them: IOB tags, or others that mark entities and are one for each word.
     private var areTags: Bool {
-        func isTag(_ word: Substring) -> Bool { word == "O" || ["B-", "I-", "E-", "S-", "L-", "U-"].contains(String(word.prefix(2))) }
-        return share { $0.contains(" ") } > 0.5 && share { $0.split(separator: " ").allSatisfy(isTag) } > 0.9
+        func isTag(_ word: String) -> Bool { word == "O" || ["B-", "I-", "E-", "S-", "L-", "U-"].contains(String(word.prefix(2))) }
+        func tags(in text: String) -> [String] { text.split(separator: " ").map { String($0) } }
+        guard share({ $0.contains(" ") }) > 0.5 else { return false }
+        if share({ tags(in: $0).allSatisfy(isTag) }) > 0.9 { return true }
+        guard shareOfRows({ tags(in: $0.text).count == IndexedText(question(of: $0)).tokenRanges.count }) > 0.9 else { return false }
+        let rows: [[String]] = sample.map { tags(in: $0.text) }
+        guard let spelling = TagSpelling(rows), !areVectors else { return false }
+        return rows.joined().contains { spelling.usual($0).hasPrefix("B-") }
     }
 
     /// Whether each answer lists alternatives, as in SQuAD and TriviaQA.
@@ -304,7 +310,7 @@ struct AnswerSurvey {
         let fractions = values.count { $0 != $0.rounded() }
         guard isFine, 3 * fractions > values.count, !["answer", "final_answer", "result"].contains(column) else { return false }
         let isUsual = ["label", "labels", "target", "sentiment"].contains(column)
-        if isUsual && values.allSatisfy({ abs($0) <= 10 }) { return true }
+        if isUsual, let range = ScoreForm.ordinaryRange(of: values), range.lowerBound >= -10, range.upperBound <= 10 { return true }
         return !mayBeLabels && !promptsHaveNumbers
     }
 

@@ -123,7 +123,15 @@ package struct Job: Sendable, Hashable {
         /// The members that a model's answers state even if they are null.
         var nullMembers: [String]?
         /// The form of the answers for a model with a task head; nil if no such model can give them.
-        package var codec: AnswerCodec?
+        package var codec: AnswerCodec? {
+            didSet { if codec?.isRecent == true { autodidactJob = max(7, autodidactJob) } }
+        }
+        /// The spelling of tags, if it is not the usual one.
+        ///
+        /// A job with one has format 7.
+        var tagSpelling: TagSpelling? {
+            didSet { if tagSpelling != nil { autodidactJob = max(7, autodidactJob) } }
+        }
         /// The form to which a language model's responses are held; nil if they are free.
         package var shape: ResponseShape?
 

@@ -13,6 +13,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var areFlags: Bool?
     /// True if the prompt's column holds lists of tokens beside their tags, which are joined by spaces.
     package var joinsTokens: Bool?
+    /// True if answers state offsets, so that prompts keep every character of their cells.
+    package var keepsText: Bool?
     /// The text that precedes the answer, if the prompt's column holds both.
     var answerMark: String?
     /// The column of a worked solution, of an equation, or of a query's result.
@@ -151,14 +153,17 @@ extension JobColumns {
     func question(in row: JobFields) throws(TaskFileFault) -> (conversation: RowConversation, field: String)? {
         var stated: (field: String, value: JSONNode)
         if prompt.count > 1 {
-            let parts = prompt.compactMap { column in row[column].map { "\(column): \($0.anything.withoutOuterSpace)" } }
+            let parts = prompt.compactMap { column -> String? in
+                guard let cell = row[column]?.anything else { return nil }
+                return "\(column): \(keepsText == true ? cell : cell.withoutOuterSpace)"
+            }
             stated = (prompt[0], .string(parts.joined(separator: "\n")))
         } else if let column = prompt.first {
             guard let value = row[column] else { return nil }
             stated = (column, value)
             if case .array = value {} else { stated.value = .string(value.anything) }
             if let answerMark, let joined = JoinedText(value.anything, mark: answerMark) { stated.value = .string(joined.prompt) }
-            if joinsTokens == true, let tokens = Self.tokens(value) { stated.value = .string(tokens.joined(separator: " ")) }
+            if joinsTokens == true, let tokens = Self.tokens(value) { stated.value = .string(Self.sentence(of: tokens)) }
         } else {
             var members = row.members
             // Another file may have `Context` for the `context` that the model has learned with.
@@ -171,9 +176,9 @@ extension JobColumns {
         }
         // A cell is tidied; messages reach the model as a client would send them.
         if case .string(let text) = stated.value {
-            let tidy = text.withoutMarks.replacing("\r\n", with: "\n").withoutOuterSpace
+            let tidy = text.tidied
             if tidy.isEmpty { return nil }
-            if isTaskFile != true { stated.value = .string(tidy) }
+            if isTaskFile != true && keepsText != true { stated.value = .string(tidy) }
         }
         // A column that is the prompt or the answer is nothing else.
         var beside = row.members
@@ -234,6 +239,17 @@ extension JobColumns {
         guard case .array(let elements) = value.spelled else { return nil }
         let words = elements.compactMap { element -> String? in if case .string(let word) = element { word } else { nil } }
         return words.count == elements.count ? words : nil
+    }
+
+    /// Joins tokens so that each is one run between spaces, also if it is blank or has a space of its own.
+    private static func sentence(of tokens: [String]) -> String {
+        let runs = tokens.map { token -> String in
+            let parts = token.withoutMarks.unicodeScalars.split { $0.properties.isWhitespace }
+            if parts.isEmpty { return "_" }
+            let isSplit = token.unicodeScalars.contains { $0 == " " || $0 == "\n" }
+            return isSplit ? parts.map { String(String.UnicodeScalarView($0)) }.joined(separator: "\u{A0}") : token
+        }
+        return runs.joined(separator: " ")
     }
 
     static func hasTests(_ row: JobFields) -> Bool {

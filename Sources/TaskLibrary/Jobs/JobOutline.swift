@@ -60,6 +60,11 @@ extension Job.Header {
             kind = keepsKind ? found : .shortAnswers
             if own == nil { remark = survey.otherReading(than: found) }
         }
+        if kind == .objects || kind == .entities || own != nil {
+            let known = columns
+            let answers = stride(from: 0, to: rows.count, by: rows.count / 200 + 1).compactMap { known.readableAnswer(in: rows[$0])?.value }
+            if columns.joinsTokens != true, answers.contains(where: EntityAnswer.hasOffsets) { columns.keepsText = true }
+        }
         // An equation is not a worked solution.
         if kind != .calculations, !hasDatabase, let column = columns.solution, !JobColumns.solutionNames.contains(column) {
             columns.solution = nil

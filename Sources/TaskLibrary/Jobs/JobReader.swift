@@ -191,19 +191,20 @@ package struct JobReader {
         }
         let learned = options.isTestOnly && options.verifier == nil ? options.learned : nil
         job.header.codec = learned?.codec ?? AnswerCodec(job)
-        if isTrained && options.seconds != nil { noteMissingCodec(of: file.name, test: testName) }
+        let testFile = testName
+        let place: (Job.Row) -> String = { row in
+            let own: String = row.split == .sealed ? testFile ?? file.name : file.name
+            return "\(row.file ?? own):\(row.line)"
+        }
+        if !options.areGoals && options.verifier == nil {
+            trimEntities(place: place)
+            recordTagSpelling(learned: learned?.tagSpelling)
+            noteExtremeScores(place: place)
+        }
+        if isTrained, options.seconds != nil, let note = job.noteOnMissingCodec(place: place) { notes.append(note) }
         // `run`, which has no time limit, samples objects freely.
         let isFree = options.areGoals || job.header.kind == .objects && options.seconds == nil
         job.header.shape = learned != nil || isFree ? learned?.shape : ResponseShape(job)
-    }
-
-    /// Reports entities and answers in passages that predictors cannot learn.
-    private mutating func noteMissingCodec(of file: String, test: String?) {
-        let reason = AnswerCodec.objection(to: job) { row in
-            let own: String = row.split == .sealed ? test ?? file : file
-            return "\(row.file ?? own):\(row.line)"
-        }
-        if let reason { notes.append("only a language model can learn these rows: \(reason)") }
     }
 
     /// Reports the rows that splitting merged or left out, and the labels that it could not test.

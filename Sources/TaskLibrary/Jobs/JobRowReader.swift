@@ -34,8 +34,10 @@ struct JobRowReader {
     /// The row; nil if it has no prompt.
     func row(_ source: RowFile.Row, _ fields: JobFields, as reading: RowReading) throws(TaskFileFault) -> Job.Row? {
         let columns = header.columns
-        guard let question = try columns.question(in: fields), let asked = try columns.conversation(in: fields.members, kind: header.kind)
-        else {
+        let whole = columns.restoringMarks(in: fields.members) {
+            (JSONNode.parts(of: String(decoding: source.json, as: UTF8.self)) ?? []).map { (name: $0.name ?? "", json: $0.text) }
+        }
+        guard let question = try columns.question(in: fields), let asked = try columns.conversation(in: whole, kind: header.kind) else {
             return nil
         }
         var row = Job.Row(line: source.number, prompt: asked.transcript, conversation: asked.unlessPlain), members = fields.members

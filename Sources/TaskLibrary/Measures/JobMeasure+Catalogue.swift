@@ -16,14 +16,14 @@ extension JobMeasure {
         switch header.codec?.form {
         case .labels(let form)?: return form.isSingle ? [macroF1(form)] + ordinal(form) : [microF1(form), macroF1(form)]
         case .score(let form)?: return numeric(within: form.range) { ScoreVerifier.number(in: $0) }
-        case .entities?: return [entityF1]
+        case .entities?: return [entityF1(header.tagSpelling)]
         case .passage?: return [wordF1]
         case nil: break
         }
         switch header.kind {
         case .text: return [chrF, rougeL, invented]
         case .exact: return [chrF]
-        case .entities: return [entityF1]
+        case .entities: return [entityF1(header.tagSpelling)]
         case .passages: return [wordF1]
         default: return []
         }
@@ -55,9 +55,12 @@ extension JobMeasure {
         [WordMeasures.wordF1(of: answer, references: TextVerifier.judgedTexts(in: reference))]
     }
 
-    static let entityF1 = JobMeasure("entityF1", name: "entity F1", .microF1) { answer, reference, _ in
-        // A job of objects may have a few answers that are not entities; only accuracy counts those.
-        EntityAnswer(reference)?.matches(of: EntityAnswer(answer)).statistics ?? [0, 0, 0]
+    static func entityF1(_ spelling: TagSpelling? = nil) -> JobMeasure {
+        JobMeasure("entityF1", name: "entity F1", .microF1) { answer, reference, _ in
+            // A job of objects may have a few answers that are not entities; only accuracy counts those.
+            guard let expected = EntityAnswer(reference)?.respelled(by: spelling) else { return [0, 0, 0] }
+            return expected.matches(of: EntityAnswer(answer)?.respelled(by: spelling)).statistics
+        }
     }
 
     private static func microF1(_ form: LabelForm) -> JobMeasure {

@@ -248,12 +248,9 @@ extension String {
     ///
     /// Joiners are kept inside the text, because they shape letters and emoji.
     var withoutMarks: String {
-        let marks =
-            "\u{200B}\u{2060}\u{FEFF}\u{00AD}\u{200E}\u{200F}\u{202A}\u{202B}\u{202C}\u{202D}\u{202E}\u{2066}\u{2067}\u{2068}\u{2069}"
-            .unicodeScalars
         let joiners = "\u{200C}\u{200D}".unicodeScalars
-        guard unicodeScalars.contains(where: { !$0.isASCII && (marks.contains($0) || joiners.contains($0)) }) else { return self }
-        var kept = unicodeScalars.filter { !marks.contains($0) }[...]
+        guard unicodeScalars.contains(where: { !$0.isASCII && ($0.isInvisibleMark || joiners.contains($0)) }) else { return self }
+        var kept = unicodeScalars.filter { !$0.isInvisibleMark }[...]
         while let last = kept.last, joiners.contains(last) { kept.removeLast() }
         while let first = kept.first, joiners.contains(first) { kept.removeFirst() }
         return String(String.UnicodeScalarView(kept))

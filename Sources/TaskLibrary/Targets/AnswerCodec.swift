@@ -65,15 +65,45 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     /// An encoder's input: one text, the two of a pair, or question and passage.
     ///
     /// All prompts give the same number of texts; a missing part is an empty text.
-    package func texts(in prompt: String) -> [String] { layout.texts(in: prompt) }
+    ///
+    /// Entities are marked in the text that their offsets refer to, without its invisible marks.
+    package func texts(in prompt: String) -> [String] {
+        kind == .entities ? [VisibleText(layout.lastText(in: prompt)).text] : layout.texts(in: prompt)
+    }
+
+    /// Whether releases before format 7 of job files would misread the codec.
+    package var isRecent: Bool {
+        guard case .entities(let entities) = form else { return false }
+        return entities.isRecent || layout != .whole
+    }
+
+    /// Whether responses state offsets in their prompts.
+    var hasOffsets: Bool {
+        guard case .entities(let entities) = form else { return false }
+        return entities.hasOffsets
+    }
+
+    /// A row without the white space at the ends of its entities, which no head marks; nil if it has none.
+    func trimmingEntities(of row: Job.Row) -> Job.Row? {
+        guard case .entities(let entities) = form, let response = row.response, let reference = row.reference else { return nil }
+        let text = layout.lastText(in: row.prompt)
+        guard let bare = entities.trimmed(response, in: text) else { return nil }
+        var trimmed = row
+        trimmed.response = bare
+        trimmed.reference = entities.trimmed(reference, in: text).map { JSONNode.string($0).spelled.text } ?? reference
+        return trimmed
+    }
 
     /// A row's answer; nil if it has none, names an unknown label or type, or cannot be located in the text.
     package func target(of row: Job.Row) -> Target? {
         guard let reference = row.reference else { return nil }
         switch form {
         case .labels(let labels): return labels.target(of: row.response ?? reference)
-        case .score: return ScoreVerifier.number(in: reference).map { Target.score($0) }
-        case .entities(let entities): return entities.spans(of: row.response ?? reference, in: row.prompt).map { Target.spans($0) }
+        case .score(let scores): return ScoreVerifier.number(in: reference).map { Target.score(scores.clamped($0)) }
+        case .entities(let entities):
+            let text = layout.lastText(in: row.prompt)
+            let visible = VisibleText(text)
+            return entities.spans(of: row.response ?? reference, in: text).map { Target.spans($0.map(visible.span(fromWhole:))) }
         case .passage: return Self.passageSpans(of: row, layout: layout).map { Target.spans($0) }
         }
     }
@@ -84,7 +114,9 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         case (.labels(let labels), .label(let label)): return labels.response(for: [label])
         case (.labels(let labels), .labels(let chosen)): return labels.response(for: chosen)
         case (.score(let scores), .score(let score)): return scores.response(for: score)
-        case (.entities(let entities), .spans(let spans)): return entities.response(for: spans, in: prompt)
+        case (.entities(let entities), .spans(let spans)):
+            let text = layout.lastText(in: prompt)
+            return entities.response(for: spans.compactMap(VisibleText(text).span(inWhole:)), in: text)
         case (.passage, .spans(let spans)):
             guard let span = spans.first else { return PassageVerifier.noAnswer }
             return IndexedText(texts(in: prompt)[1]).text(in: span.range).withoutOuterSpace
@@ -99,7 +131,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     ///
     /// Objects and short answers count as such a job if at least half of them are found in their texts.
     package static func objection(to job: Job, place: (Job.Row) -> String) -> String? {
-        let marksSpans = job.header.kind == .entities || job.header.kind == .passages
+        let marksSpans = job.header.kind == .entities || job.header.kind == .passages || job.header.columns.keepsText == true
         guard job.header.codec == nil, let codec = AnswerCodec(job, leastShare: marksSpans ? 0 : 0.5) else { return nil }
         let missed: [Job.Row] = job.rows.filter { $0.reference != nil && codec.target(of: $0) == nil }
         guard let first = missed.min(by: { $0.line < $1.line }) else { return nil }
@@ -127,8 +159,9 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
             return (.score(form: scores), layout)
         case .objects, .entities:
             if let labels = LabelForm(flags: answers) { return (.labels(form: labels), layout) }
-            if let entities = EntityForm(rows, mayOmitMembers: header.kind == .entities, leastShare: leastShare) {
-                return (.entities(form: entities), .whole)
+            let marked = offsetLayout(of: rows, columns: header.columns)
+            if let entities = EntityForm(parts(of: rows, in: marked), mayOmitMembers: header.kind == .entities, leastShare: leastShare) {
+                return (.entities(form: entities), marked)
             }
             guard header.kind == .objects, let labels = LabelForm(vectors: answers) else { return nil }
             return (.labels(form: labels), layout)
@@ -137,6 +170,28 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
             return (.passage, parted)
         default: return nil
         }
+    }
+
+    /// The division of prompts whose last text is the one that offsets refer to, such as a body after a title or an instruction.
+    private static func offsetLayout(of rows: [Job.Row], columns: JobColumns) -> PromptLayout {
+        guard columns.keepsText == true else { return .whole }
+        let sampled = sample(of: rows)
+        func share(fitting layout: PromptLayout) -> Double {
+            EntityOffsets.fitting(EntityForm.entities(of: parts(of: sampled, in: layout))).share
+        }
+        var layouts: [PromptLayout] = [.questionFirst]
+        if columns.prompt.count > 1 { layouts = [false, true].map { PromptLayout.columns(names: columns.prompt, isReversed: $0) } }
+        var best: (layout: PromptLayout, share: Double) = (.whole, share(fitting: .whole))
+        for layout in layouts where best.share < 1 {
+            let own = share(fitting: layout)
+            if own > best.share && own >= leastLocatedShare { best = (layout, own) }
+        }
+        return best.layout
+    }
+
+    /// Rows whose prompts are their last texts in a layout.
+    private static func parts(of rows: [Job.Row], in layout: PromptLayout) -> [Job.Row] {
+        rows.map { Job.Row(line: $0.line, prompt: layout.lastText(in: $0.prompt), reference: $0.reference, response: $0.response) }
     }
 
     /// The division of prompts into a question and a passage that holds the answer; nil if there is none.
@@ -192,7 +247,7 @@ extension AnswerCodec {
         switch form {
         case .labels(let labels): labels.isConsistent
         case .score(let scores): scores.isConsistent
-        case .entities(let entities): entities.isConsistent && layout == .whole
+        case .entities(let entities): entities.isConsistent
         case .passage: layout != .whole
         }
     }

@@ -70,6 +70,41 @@ struct EntityAnswer {
         }
     }
 
+    /// The role of an entity's member, or of its element at an index; nil if it has none.
+    func role(of name: String?, at index: Int) -> Role? {
+        switch notation {
+        case .objects(let keys, let roles)?: return zip(keys, roles).first { $0.0 == name }?.1
+        case .tuples(let roles)?: return roles.dropFirst(index).first
+        case .tags?, .fields?, nil: return nil
+        }
+    }
+
+    /// The same answer with its tags in the usual spelling.
+    func respelled(by spelling: TagSpelling?) -> EntityAnswer {
+        guard let spelling, !tags.isEmpty else { return self }
+        var answer = self
+        answer.entities = TagScheme.entities(in: tags.map(spelling.usual))
+        return answer
+    }
+
+    /// Whether a value states a position in a text: as an entity's offsets, or in a member such as `start` at any depth.
+    static func hasOffsets(_ value: JSONNode) -> Bool {
+        func hasStart(_ value: JSONNode) -> Bool {
+            switch value {
+            case .array(let elements): return elements.contains(where: hasStart)
+            case .object(let members):
+                return members.contains { name, member in
+                    let key: String = name.lowercased().filter(\.isLetter)
+                    let isStart = usualKeys[.start, default: []].contains(key) && key != "from" || key == "offset" || key == "answerstart"
+                    return isStart && Int(member.anything.withoutZeros) != nil || hasStart(member)
+                }
+            case .null, .bool, .number, .string: return false
+            }
+        }
+        guard let answer = EntityAnswer(value.anything) else { return hasStart(value.spelled) }
+        return answer.tags.isEmpty && (answer.entities.contains { $0.start != nil } || hasStart(value.spelled))
+    }
+
     /// The matches of a response's entities with these; a response that cannot be read, or is prose, has no entities.
     func matches(of response: EntityAnswer?) -> MatchCounts {
         guard let response, response.tags.isEmpty == tags.isEmpty else { return MatchCounts([Entity](), expected: entities) }

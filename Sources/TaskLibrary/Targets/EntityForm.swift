@@ -17,6 +17,8 @@ struct EntityForm: Sendable, Hashable, Codable {
     private let offsets: EntityOffsets
     private let scheme: TagScheme?
     private let fields: [Field]
+    /// True if answers list a text once however often it is mentioned, so that a head marks every mention.
+    private let listsOnce: Bool?
 
     /// Infers the form of answered rows; nil unless `leastShare` of those with entities have them as parts of their texts.
     ///
@@ -38,15 +40,33 @@ struct EntityForm: Sendable, Hashable, Codable {
         if case .tags = usual {
             scheme = TagScheme(answers.map(\.tags))
             offsets = EntityOffsets(unit: .tokens)
+            listsOnce = nil
         } else {
             scheme = nil
-            offsets = EntityOffsets.fitting(
-                sample.map { row -> (entities: [EntityAnswer.Entity], text: IndexedText) in
-                    let answer: String = row.response ?? row.reference ?? ""
-                    return (EntityAnswer(answer)?.entities ?? [], IndexedText(row.prompt))
-                })
+            let stated = Self.entities(of: sample)
+            offsets = EntityOffsets.fitting(stated).offsets
+            listsOnce = EntityMentions.areListedOnce(in: stated) ? true : nil
         }
         guard locates(leastShare, of: sample) else { return nil }
+    }
+
+    /// The entities of some rows, each with its text.
+    static func entities(of rows: [Job.Row]) -> [EntityOffsets.Row] {
+        rows.map { row -> EntityOffsets.Row in
+            let answer: String = row.response ?? row.reference ?? ""
+            return (EntityAnswer(answer)?.entities ?? [], IndexedText(row.prompt))
+        }
+    }
+
+    /// Whether releases before format 7 of job files would misread the form.
+    var isRecent: Bool { listsOnce == true || offsets.isRecent }
+
+    /// Whether answers state offsets.
+    var hasOffsets: Bool {
+        switch notation {
+        case .objects(_, let roles), .tuples(let roles): roles.contains(.start)
+        case .tags, .fields: false
+        }
     }
 
     /// Whether a decoded form has the parts that its notation needs.
@@ -69,7 +89,45 @@ struct EntityForm: Sendable, Hashable, Codable {
         else { return nil }
         let types = stated.entities.compactMap { names.firstIndex(of: $0.type) }
         guard types.count == ranges.count else { return nil }
-        return zip(ranges, types).map { Target.Span($0, type: $1) }.sorted { $0.range.lowerBound < $1.range.lowerBound }
+        var spans: [Target.Span] = zip(ranges, types).map { Target.Span($0, type: $1) }
+        if listsOnce == true { spans = EntityMentions.all(of: spans, in: text) }
+        return spans.sorted { $0.range.lowerBound < $1.range.lowerBound }
+    }
+
+    /// An answer in JSON without the white space and invisible marks at the ends of its entities; nil if it has none.
+    func trimmed(_ answer: String, in prompt: String) -> String? {
+        guard scheme == nil, let stated = EntityAnswer(answer) else { return nil }
+        let text = IndexedText(prompt)
+        func bare(_ part: String) -> String {
+            let own = IndexedText(part)
+            guard let inner = own.trimmed(own.scalars.indices).map({ own.text(in: $0) }) else { return part }
+            return inner == inner.tidied || prompt.contains(inner) ? inner : inner.tidied
+        }
+        func isLoose(_ value: JSONNode) -> Bool {
+            switch value {
+            case .string(let part): return bare(part) != part
+            case .array(let elements): return elements.contains(where: isLoose)
+            case .object(let members): return members.values.contains(where: isLoose)
+            case .null, .bool, .number: return false
+            }
+        }
+        func rewritten(_ json: String) -> String {
+            guard let parts = JSONNode.parts(of: json) else {
+                guard case .string(let part)? = try? JSONNode.read(json) else { return json }
+                return bare(part).jsonLiteral
+            }
+            var values: [String] = parts.map { rewritten($0.text) }
+            if let one = EntityAnswer("[\(json)]"), let entity = one.entities.first, let moved = offsets.trimmed(entity, in: text) {
+                for (index, part) in parts.enumerated() {
+                    let role = one.role(of: part.name, at: index)
+                    if role == .start { values[index] = "\(moved.start)" } else if role == .end { values[index] = "\(moved.end)" }
+                }
+            }
+            return json.hasPrefix("{") ? JSONLine.object(keys: parts.compactMap(\.name), values: values) : JSONLine.list(values)
+        }
+        let value = JSONNode.string(answer).spelled
+        guard value != .string(answer), isLoose(value) || offsets.includeSpace(of: stated.entities, in: text) else { return nil }
+        return rewritten(answer)
     }
 
     /// Writes spans as an answer; a token, and a field with one value, go to the first span that claims them.
@@ -84,7 +142,9 @@ struct EntityForm: Sendable, Hashable, Codable {
             else { continue }
             next = last + 1
             let part = text.text(in: units[first].lowerBound..<units[last].upperBound)
-            entities.append(EntityAnswer.Entity(type: names[span.type], text: part, start: first, end: offsets.includesEnd ? last : next))
+            if listsOnce == true, entities.contains(where: { $0.type == names[span.type] && $0.text == part }) { continue }
+            let place = offsets.written(first...max(first, last))
+            entities.append(EntityAnswer.Entity(type: names[span.type], text: part, start: place.start, end: place.end))
         }
         let list: String
         switch notation {

@@ -31,11 +31,10 @@ struct IndexedText {
     /// Whether a range neither begins nor ends inside a word.
     func isAtWordBoundaries(_ range: Range<Int>) -> Bool { isBoundary(range.lowerBound) && isBoundary(range.upperBound) }
 
-    /// A range within the text, without the white space at its ends; nil if nothing is left.
+    /// A range within the text, without the white space and invisible marks at its ends; nil if nothing is left.
     func trimmed(_ range: Range<Int>) -> Range<Int>? {
         let part = scalars[range.clamped(to: scalars.indices)]
-        guard let first = part.firstIndex(where: { !$0.properties.isWhitespace }),
-            let last = part.lastIndex(where: { !$0.properties.isWhitespace })
+        guard let first = part.firstIndex(where: Self.isVisible), let last = part.lastIndex(where: Self.isVisible)
         else { return nil }
         return first..<(last + 1)
     }
@@ -59,6 +58,8 @@ struct IndexedText {
         if Self.isMark(after) { return false }
         return !Self.isOfWord(before) || !Self.isOfWord(after) || Self.isUnspaced(before) || Self.isUnspaced(after)
     }
+
+    private static func isVisible(_ scalar: Unicode.Scalar) -> Bool { !scalar.properties.isWhitespace && !scalar.isInvisibleMark }
 
     private static func lowercased(_ scalar: Unicode.Scalar) -> Unicode.Scalar {
         scalar.properties.isUppercase ? scalar.properties.lowercaseMapping.unicodeScalars.first ?? scalar : scalar

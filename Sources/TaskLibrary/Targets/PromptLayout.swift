@@ -8,6 +8,9 @@ enum PromptLayout: Sendable, Hashable, Codable {
     /// A question, a blank line and a passage.
     case questionFirst
 
+    /// The last of the texts, of which answers may be parts.
+    func lastText(in prompt: String) -> String { texts(in: prompt).last ?? prompt }
+
     /// One text for `whole`, and else two, a question before its passage.
     func texts(in prompt: String) -> [String] {
         switch self {

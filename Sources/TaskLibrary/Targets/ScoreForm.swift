@@ -2,6 +2,7 @@ import Foundation
 
 /// The range and notation of a job's scores.
 struct ScoreForm: Sendable, Hashable, Codable {
+    /// The range of the given scores, without extreme ones.
     let range: ClosedRange<Double>
     private let decimals: Int
     private let hasDecimalComma: Bool
@@ -10,7 +11,8 @@ struct ScoreForm: Sendable, Hashable, Codable {
     init?(_ rows: [Job.Row]) {
         let references = rows.compactMap(\.reference)
         let scores = references.compactMap { ScoreVerifier.number(in: $0) }
-        guard let low = scores.min(), let high = scores.max() else { return nil }
+        guard let ordinary = Self.ordinaryRange(of: scores) else { return nil }
+        let (low, high) = (ordinary.lowerBound, ordinary.upperBound)
         // A few given means with endless decimals do not make a prediction more precise than a ten-thousandth of the range.
         let meaningful = high > low ? max(0, 4 - Int(log10(high - low).rounded(.down))) : 12
         decimals = min(12, meaningful, references.map { ScoreVerifier.decimals(of: $0) }.max() ?? 0)
@@ -18,17 +20,47 @@ struct ScoreForm: Sendable, Hashable, Codable {
             guard let written = row.response, let reference = row.reference else { return false }
             return written.contains(",") && !written.contains(".") && reference.contains(".")
         }
-        range = low...high
+        range = ordinary
+    }
+
+    /// The range of scores without the extreme ones, which lie far beyond a gap; nil if there are no scores.
+    ///
+    /// The range grows from the middle half towards the nearer score, so a long tail without a gap stays within it.
+    static func ordinaryRange(of scores: [Double]) -> ClosedRange<Double>? {
+        let sorted = scores.sorted()
+        if sorted.isEmpty { return nil }
+        var (low, high) = (sorted.count / 4, sorted.count - 1 - sorted.count / 4)
+        while low > 0 || high < sorted.count - 1 {
+            let below: Double = low > 0 ? sorted[low] - sorted[low - 1] : .infinity
+            let above: Double = high < sorted.count - 1 ? sorted[high + 1] - sorted[high] : .infinity
+            let (gap, width) = (min(below, above), sorted[high] - sorted[low])
+            if width > 0, gap > 2 * width {
+                let others: [Double] = Array(sorted[..<low]) + sorted[(high + 1)...]
+                // Rare high probabilities are no faults.
+                let areFewAndFar = gap > 8 * width && 20 * others.count <= sorted.count && others.allSatisfy { abs($0) > 1 }
+                if areFewAndFar || others.allSatisfy(isCode) { break }
+            }
+            if below <= above { low -= 1 } else { high += 1 }
+        }
+        return sorted[low]...sorted[high]
+    }
+
+    /// Whether a number is one that surveys write for a missing value, such as 99, 998 or -9999.
+    private static func isCode(_ score: Double) -> Bool {
+        guard abs(score) >= 77, abs(score) < 1e15, score == score.rounded() else { return false }
+        return String(Int(abs(score))).allSatisfy { "789".contains($0) }
     }
 
     /// Whether a decoded form rounds its scores without overflow.
     var isConsistent: Bool { (0...12).contains(decimals) && range.lowerBound > -1e200 && range.upperBound < 1e200 }
 
+    /// The nearest score within the range.
+    func clamped(_ score: Double) -> Double { min(max(score, range.lowerBound), range.upperBound) }
+
     /// A score within the range, with no more decimals than the given ones.
     func response(for score: Double) -> String {
         let scale = pow(10, Double(decimals))
-        let clamped = min(max(score, range.lowerBound), range.upperBound)
-        let shortest = "\((clamped * scale).rounded() / scale)"
+        let shortest = "\((clamped(score) * scale).rounded() / scale)"
         let text = ExactNumber(shortest)?.text ?? shortest
         guard hasDecimalComma else { return text }
         // Three digits after a comma would be read as thousands.

@@ -68,6 +68,9 @@ struct TagScheme: Sendable, Hashable, Codable {
         return entities
     }
 
+    /// Whether a tag begins with its position in an entity, as `B-PER` does.
+    static func hasPrefix(_ tag: String) -> Bool { !parts(of: tag).prefix.isEmpty }
+
     /// The tags of `count` tokens, for entities in order and without overlap.
     func tags(for entities: [EntityAnswer.Entity], count: Int) -> [String] {
         var tags = [String](repeating: outside, count: count)
