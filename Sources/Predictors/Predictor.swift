@@ -44,8 +44,8 @@ package struct Predictor: Sendable {
         let round: Int?
 
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
-            // A program that reads only earlier formats would ignore the division or the transitions, and answer differently.
-            format = output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
+            // A program that reads only earlier formats would ignore the division, the transitions or a part of the codec, and answer differently.
+            format = codec.isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
             self.codec = codec
             self.output = output
@@ -129,8 +129,8 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard 1...3 ~= format else {
-                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 3; use a newer release")
+            guard 1...4 ~= format else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 4; use a newer release")
             }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {
