@@ -2,7 +2,6 @@
 
 import Autodidact
 import Composition
-import Randomness
 import Remote
 import RunStore
 import TaskLibrary
@@ -105,39 +104,6 @@ extension PreparedJob {
                 + "'\(first.shown)'; to keep them, name the model with --from in place of --model")
     }
 
-    /// Keeps the answers from being learned if the user's program rejects most as responses: then they are only its references.
-    private mutating func unlearnReferences(host: ProgramHost) async throws {
-        guard let name = job.header.verifier, VerifierName(name)?.kind.card.judge == .program, job.header.kind == .shortAnswers,
-            job.header.harness == nil
-        else { return }
-        // A column `solution` holds responses for an executable, but TRL's functions take their reference from it.
-        let column = job.header.columns.answer ?? job.header.columns.impliedAnswer ?? "answer"
-        let isFunction = ProgramName(name).isRewardFunction
-        guard isFunction || column != "solution" else { return }
-        let verifier = try task(host: host).family.verifier
-        // Bare answers and solutions are judged apart, since a file may have rows of both sorts.
-        for areAnswers in isFunction ? [true, false] : [true] {
-            let group = job.rows.indices.filter { job.rows[$0].response != nil && job.rows[$0].isAnswerAlone == areAnswers }
-            let tried = group.drawn(JobTask.triedSolutions, key: SeedTree(root: 0)("tried answers")).map { job.rows[$0] }
-            var rejected = 0
-            for row in tried {
-                let problem = job.problem(of: row)
-                let verdict = await FirstVerdict.awaited(tell: host.environment.notify) {
-                    await verifier.verdict(on: row.shownAnswer, for: problem)
-                }
-                // The trial of the verifier, which follows, reports a program that gives no verdict.
-                guard verdict.reward != nil else { return }
-                if !verdict.isCorrect { rejected += 1 }
-            }
-            guard 2 * rejected > tried.count else { continue }
-            let sort = areAnswers ? "answers" : "solutions"
-            withdrawResponses(
-                at: group,
-                note: "the verifier rejects \(rejected) of \(tried.count) sampled \(sort) as responses, so the model does not learn them, "
-                    + "and practises their rows; to teach responses, write ones that it accepts into a column 'solution'")
-        }
-    }
-
     /// Reports the notes on the rows, opens the task with so many seconds left, starts its programs, and tries its solutions.
     func start(maximumTokens: Int, seconds: Double, backend: BackendSettings, host: ProgramHost) async throws -> OpenedTask {
         for note in notes { host.environment.notify("note: " + note) }
@@ -151,7 +117,7 @@ extension PreparedJob {
 
 extension JobTask {
     /// The most rows whose own answers are judged by tests or a program, which may be slow; `check` runs all tests.
-    fileprivate static let triedSolutions = 8
+    private static let triedSolutions = 8
 
     /// Judges the rows' own answers, and returns a note on the faulty ones; nil if none is found.
     ///

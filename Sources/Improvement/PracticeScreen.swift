@@ -104,8 +104,3 @@ extension Job {
     /// The most characters of an answer that counts as a result without a solution.
     private static let longestBareResult = 32
 }
-
-extension Job.Row {
-    /// Whether its response is the verifier's reference itself.
-    var isAnswerAlone: Bool { response == reference?.withoutOuterSpace }
-}

@@ -163,9 +163,17 @@ package struct PreparedJob: Sendable {
     }
 
     /// Keeps the responses of some rows from being learned, with a note that says why; their references stay.
-    package mutating func withdrawResponses(at indices: [Int], note: String) {
+    ///
+    /// - Parameter keepsLabels: False if the job's labels are references too, to which responses must not be held.
+    mutating func withdrawResponses(at indices: [Int], keepsLabels: Bool, note: String) {
         for index in indices { job.rows[index].response = nil }
         job.header.codec = nil
+        if job.header.kind == .labels && !keepsLabels {
+            job.header.kind = .shortAnswers
+            job.header.labels = []
+            // The instruction has listed the labels; its notes have been made already.
+            _ = instruct()
+        }
         notes.append(note)
     }
 

@@ -76,7 +76,7 @@ extension ProgramHost {
         if let option = request.jobOption, request.name?.hasSuffix(".job") == true {
             throw BadInput("\(option) would have no effect: a job file states its kind, its database and its test rows")
         }
-        let prepared: PreparedJob
+        var prepared: PreparedJob
         do {
             prepared = try await PreparedJob(request, for: reading, host: self)
         } catch let error as JobError {
@@ -86,6 +86,7 @@ extension ProgramHost {
             if refusal.fault != .noRule { throw refusal }
             throw BadInput("\(error); or \(refusal.fault)")
         }
+        if !reading.isTestOnly { try await prepared.unlearnReferences(host: self) }
         if reading.reportsJob {
             for line in prepared.introduction { environment.notify(line) }
         }
