@@ -211,7 +211,10 @@ public struct TaskExamination: Sendable, Encodable {
         let rare: [String: Int] = (opened.rows as? JobTask).map { Self.countRareLabels(of: $0.job) } ?? [:]
         rareLabels = rare.isEmpty ? nil : rare
         let rareName = (opened.rows as? JobTask)?.job.header.codec?.kind == .entities ? "entity type" : "label"
-        let added: [String?] = [Self.remark(onRare: rare, named: rareName), leavesOut ? omission : nil]
+        let added: [String?] = [
+            Self.remark(onRare: rare, named: rareName), leavesOut ? omission : nil,
+            solutions.note(of: task, areKept: opened.rows is JobTask),
+        ]
         var readings: [String] = []
         if let rows = opened.rows as? JobTask, let files = opened.prepared?.files {
             readings = try await RoundTrip(of: rows).notes(place: files.place(of:))

@@ -9,6 +9,8 @@ import Texts
 protocol VersionedFile: Codable {
     static var fileName: String { get }
     static var currentFormat: Int { get }
+    /// The highest format that is read; only files that need it have a higher one than `currentFormat`.
+    static var highestFormat: Int { get }
 }
 
 /// A folder with files of ours, or a GGUF file with their texts, whose header is parsed once.
@@ -33,6 +35,8 @@ private struct FormatField: Decodable {
 }
 
 extension VersionedFile {
+    static var highestFormat: Int { currentFormat }
+
     /// The key under which a GGUF file holds it, such as `autodidact.rows.json`.
     static var metadataKey: String { fileName.replacing("-", with: ".") }
 
@@ -55,8 +59,8 @@ extension VersionedFile {
         guard let data = try text(in: source).map({ Data($0.utf8) }) else { return nil }
         do {
             let format = try JSONDecoder().decode(FormatField.self, from: data).format
-            guard format == currentFormat else {
-                throw BadInput("\(path.shown) has format \(format), and this program reads \(currentFormat); use a newer release")
+            guard currentFormat...highestFormat ~= format else {
+                throw BadInput("\(path.shown) has format \(format), and this program reads \(highestFormat); use a newer release")
             }
             return try JSONDecoder().decode(Self.self, from: data)
         } catch is DecodingError {

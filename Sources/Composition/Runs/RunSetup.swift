@@ -87,7 +87,11 @@ package struct RunSetup: Sendable {
         // An environment says only now whether its episodes can be repeated.
         if asked.family.harness != nil { try asked.recipe.checkNeeds(of: asked.family, levels: asked.settings.levels) }
         // Answers that a vote will find do not exist yet.
-        if vote == nil { try await asked.task.trySolutions() }
+        if vote == nil, let kept = try await asked.task.trySolutions(notify: notify) {
+            asked = try request.recomposed(asked, on: asked.namedTask.omitting(kept.omitted), programs: programs)
+            // The smaller task takes its form anew.
+            try await programs.prepare(backend: asked.backend)
+        }
         store = try parent?.store ?? openStore()
         if let parent { try await trained.restoreIncumbent(of: parent.manifest.runID, in: store) }
         let voted = try await vote?.voted(by: trained.policy, in: store, environment: environment)

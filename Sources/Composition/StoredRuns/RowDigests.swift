@@ -7,12 +7,16 @@ import TaskLibrary
 struct RowDigests: VersionedFile {
     static let fileName = "autodidact-rows.json"
     static let currentFormat = 1
+    /// The format of a file with `omitted`.
+    static let highestFormat = 2
 
     var format = Self.currentFormat
     /// The rows of the run and of all runs that it descends from.
     let rows: KnownRows
     /// The problems of a run's file that took the splits which its base knew them in; nil if there are none, and in an export.
     var moved: [Problem.ID: Split]?
+    /// The problems of that file that the run leaves out; nil if there are none, and in an export.
+    var omitted: [Problem.ID]?
 }
 
 extension Job {
@@ -53,7 +57,9 @@ extension RunStore {
         if known == KnownRows() { return run.taskFile }
         let folder = taskFolder(of: runID)
         try SystemDisk().createDirectory(folder)
-        try RowDigests(rows: known, moved: task.moved.isEmpty ? nil : task.moved).save(in: folder)
+        var digests = RowDigests(rows: known, moved: task.moved.isEmpty ? nil : task.moved)
+        if !task.omitted.isEmpty { (digests.format, digests.omitted) = (RowDigests.highestFormat, task.omitted) }
+        try digests.save(in: folder)
         guard let job = task.prepared?.job else { return run.taskFile }
         let bytes = try job.file()
         let file = folder.appendingPathComponent(ImprovementFolder.jobName)

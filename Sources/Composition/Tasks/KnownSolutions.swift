@@ -16,6 +16,8 @@ package struct KnownSolutions: Sendable {
     package private(set) var acceptsNothing: Int?
     /// The lines of all that are not accepted.
     package private(set) var refusedLines: [Int] = []
+    /// The rows whose solutions do not finish within the limits of the sandbox, if they are few; a run leaves them out.
+    private(set) var unfinished: [(line: Int, id: Problem.ID, feedback: String)] = []
     /// The first row without a solution for which no response can be right, and why.
     package private(set) var acceptsNone: (line: Int, reason: String)?
     /// The number of rows without a solution that accept a response generated from their pattern or schema.
@@ -33,6 +35,8 @@ package struct KnownSolutions: Sendable {
 
     /// The verdicts that are requested at once: as many as a verifier runs processes.
     private static let together = 4
+    /// The solutions for each one that may be left out because it does not finish.
+    private static let rowsOfUnfinished = 50
     /// The most answers that a model is asked about, spread over the file, all at once.
     private static let askedOfJudge = 64
     /// The most answers that a user's own program is asked about.
@@ -79,13 +83,38 @@ package struct KnownSolutions: Sendable {
                 tried += 1
                 if verdict.isCorrect {
                     accepted += 1
+                } else if task.rowVerifier is PythonTestsVerifier, Self.isUnfinished(verdict) {
+                    unfinished.append((line: line, id: row.problem.id, feedback: verdict.feedback))
                 } else {
                     if refused == nil { refused = (line, verdict.feedback) }
                     refusedLines.append(line)
                 }
             }
         }
+        // Many such rows more likely show a fault of the file or of the machine.
+        if let first = unfinished.first, unfinished.count > max(1, tried / Self.rowsOfUnfinished) {
+            if refused == nil { refused = (first.line, first.feedback) }
+            refusedLines = (refusedLines + unfinished.map(\.line)).sorted()
+            unfinished = []
+        }
         await makeUp(for: task)
+    }
+
+    /// Whether a program ran out of time; the sandbox ends one that has used up its processor time.
+    private static func isUnfinished(_ verdict: Verdict) -> Bool {
+        ["the program takes longer", "the tests take longer", "the program ends in call", "the program ends while"].contains {
+            verdict.feedback.hasPrefix($0)
+        }
+    }
+
+    /// The note on the rows whose solutions do not finish; nil if there are none.
+    ///
+    /// - Parameter areKept: Whether the rows are a job's, which tolerates some wrong solutions.
+    func note(of task: JSONLTask, areKept: Bool = false) -> String? {
+        unfinished.first.map {
+            "\(counted(unfinished.count, "row")) \(areKept ? "kept" : "left out") whose solution does not finish within the limits of the sandbox "
+                + "(\(task.place(of: $0.line)): \($0.feedback.shown))"
+        }
     }
 
     /// Generates and tries responses for rows that have no solution.

@@ -18,6 +18,8 @@ package struct OpenedTask: Sendable {
     package internal(set) var prepared: PreparedJob?
     /// The problems that are in other splits than their file gives them.
     private(set) var moved: [Problem.ID: Split] = [:]
+    /// The problems of the file that are left out, because their solutions run out of time.
+    private(set) var omitted: [Problem.ID] = []
 
     package init(family: any TaskFamily, file: TaskFile?) { (self.family, self.file) = (family, file) }
 }
@@ -69,6 +71,7 @@ extension OpenedTask {
         let kept = path?.hasSuffix(".job") == true ? nil : store?.jobFile(of: manifest)
         let digests = try store.flatMap { try RowDigests.load(from: $0.taskFolder(of: manifest.runID)) }
         self = try OpenedTask(of: manifest, movedTo: kept ?? path, programs: programs).moving(digests?.moved ?? [:])
+            .omitting(digests?.omitted ?? [])
     }
 
     /// The same with the splits of the file.
@@ -334,15 +337,28 @@ extension OpenedTask {
 
     /// Tries the responses that the rows of a file state to be right, and blank ones, as `check` does.
     ///
+    /// - Returns: The task without the few rows whose solutions run out of time; nil if it has none.
     /// - Throws: `BadInput` if the verifier rejects a solution or accepts a blank response; `CancellationError`.
-    package func trySolutions() async throws {
+    package func trySolutions(notify: (String) -> Void) async throws -> OpenedTask? {
         // A job tolerates some wrong solutions, and is tried when it is prepared.
-        guard let own = rows as? JSONLTask else { return }
+        guard let own = rows as? JSONLTask else { return nil }
         // `tryVerifier` has tried it already.
-        if own.rowVerifier.card.judge == .program { return }
-        let refusal = await KnownSolutions(of: own).refusal(of: own)
+        if own.rowVerifier.card.judge == .program { return nil }
+        let solutions = await KnownSolutions(of: own)
         try Task.checkCancellation()
-        if let refusal { throw BadInput(refusal) }
+        if let refusal = solutions.refusal(of: own) { throw BadInput(refusal) }
+        guard let note = solutions.note(of: own) else { return nil }
+        notify("note: " + note)
+        return omitting(solutions.unfinished.map(\.id))
+    }
+
+    /// The same task without some rows of a plain file.
+    func omitting(_ ids: [Problem.ID]) -> OpenedTask {
+        guard !ids.isEmpty, let table = rows as? JSONLTask else { return self }
+        var task = with(rows: table.omitting(Set(ids)))
+        task.omitted = ids
+        task.posed = nil
+        return task
     }
 }
 

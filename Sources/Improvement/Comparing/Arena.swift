@@ -107,16 +107,16 @@ struct Arena {
 
         // Notes hold the instruction, which the rows of a bare endpoint must carry.
         let isBareEndpoint = name.place == .endpoint && noted == nil
-        let task = try read.fitted(
+        var task = try read.fitted(
             to: policy, isAtEndpoint: isBareEndpoint, maximumTokens: request.task.maximumTokens, notify: environment.notify)
-        self.task = task
         if let note = task.prepared?.job.summary(hasGate: false) ?? task.note { environment.notify(note) }
         try await host.prepare(judging: task, backend: backend)
         if let files = task.prepared?.files {
             if let note = try await task.job.trySolutions(files: files) { environment.notify("note: " + note) }
-        } else {
-            try await task.trySolutions()
+        } else if let kept = try await task.trySolutions(notify: environment.notify) {
+            task = kept
         }
+        self.task = task
         if let unknown = request.levels.first(where: { level in !task.family.card.levels.contains { $0.number == level } }) {
             let known = task.family.card.levels.map { "\($0.number)" }.joined(separator: ", ")
             throw BadInput("--level is \(unknown); allowed: the levels of \(task.family.card.slug): \(known)")

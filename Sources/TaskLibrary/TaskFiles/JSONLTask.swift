@@ -26,7 +26,7 @@ public struct JSONLTask: TaskFamily {
     /// The unit of row numbers.
     public private(set) var unit: RowUnit
     /// The problems' places among all rows of the file, from 1 up.
-    public let places: [Int]
+    public private(set) var places: [Int]
     /// The file as it was named.
     public let file: String
     /// The model whose majority vote answers of the file are, so that right means agreement with it; nil if no row says so.
@@ -178,6 +178,15 @@ public struct JSONLTask: TaskFamily {
                 id: old.id, task: old.task, prompt: old.prompt, conversation: old.conversation, reference: old.reference, level: old.level,
                 split: split)
         }
+        return task
+    }
+
+    /// The same task without some problems.
+    package func omitting(_ ids: Set<Problem.ID>) -> JSONLTask {
+        var task = self
+        let kept = problems.indices.filter { !ids.contains(problems[$0].problem.id) }
+        task.problems = kept.map { problems[$0] }
+        task.places = kept.map { places[$0] }
         return task
     }
 
