@@ -356,7 +356,7 @@ extension OpenedTask {
     func omitting(_ ids: [Problem.ID]) -> OpenedTask {
         guard !ids.isEmpty, let table = rows as? JSONLTask else { return self }
         var task = with(rows: table.omitting(Set(ids)))
-        task.omitted = ids
+        task.omitted = (omitted + ids).uniqued()
         task.posed = nil
         return task
     }

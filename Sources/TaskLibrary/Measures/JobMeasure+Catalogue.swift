@@ -55,7 +55,7 @@ extension JobMeasure {
         [WordMeasures.wordF1(of: answer, references: TextVerifier.judgedTexts(in: reference))]
     }
 
-    static func entityF1(_ spelling: TagSpelling? = nil) -> JobMeasure {
+    private static func entityF1(_ spelling: TagSpelling?) -> JobMeasure {
         JobMeasure("entityF1", name: "entity F1", .microF1) { answer, reference, _ in
             // A job of objects may have a few answers that are not entities; only accuracy counts those.
             guard let expected = EntityAnswer(reference)?.respelled(by: spelling) else { return [0, 0, 0] }

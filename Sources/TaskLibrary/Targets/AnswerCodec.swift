@@ -131,8 +131,10 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     ///
     /// Objects and short answers count as such a job if at least half of them are found in their texts.
     package static func objection(to job: Job, place: (Job.Row) -> String) -> String? {
-        let marksSpans = job.header.kind == .entities || job.header.kind == .passages || job.header.columns.keepsText == true
-        guard job.header.codec == nil, let codec = AnswerCodec(job, leastShare: marksSpans ? 0 : 0.5) else { return nil }
+        guard job.header.codec == nil else { return nil }
+        let hasOffsets = job.header.columns.keepsText == true && AnswerCodec(job, leastShare: 0)?.hasOffsets == true
+        let marksSpans = job.header.kind == .entities || job.header.kind == .passages || hasOffsets
+        guard let codec = AnswerCodec(job, leastShare: marksSpans ? 0 : 0.5) else { return nil }
         let missed: [Job.Row] = job.rows.filter { $0.reference != nil && codec.target(of: $0) == nil }
         guard let first = missed.min(by: { $0.line < $1.line }) else { return nil }
         let fault = codec.kind == .passage ? "the answer is not found in the passage" : "values overlap or are not found in the text"
