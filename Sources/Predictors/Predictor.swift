@@ -44,7 +44,7 @@ package struct Predictor: Sendable {
         let round: Int?
 
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
-            // A program that reads only earlier formats would ignore the division, the transitions or a part of the codec, and answer differently.
+            // A program that reads only earlier formats would ignore these parts, and answer differently.
             format = codec.isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
             self.codec = codec

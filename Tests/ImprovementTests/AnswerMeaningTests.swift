@@ -68,6 +68,15 @@ struct AnswerMeaningTests {
         #expect(prepared.job.header.labels.isEmpty && prepared.instruction.isEmpty && prepared.job.rows.allSatisfy { $0.response == nil })
     }
 
+    @Test("check says that the answers beside a few solutions are only references")
+    func checkedReferences() async throws {
+        let function = try scratch.write("reward.py", ["def reward(completions, **_):", "    return [t[:2] == 'ok' for t in completions]"])
+        let lines = (0..<100).map { #"{"prompt": "p\#($0)", "answer": "rule:\#($0)"\#($0 < 20 ? #", "solution": "ok""# : "")}"# }
+        let task = TaskRequest(try scratch.write("rows.jsonl", lines), verifier: "python:" + function)
+        let remarks = try await CheckRequest(task: task).run().remarks
+        #expect(remarks.contains { $0.contains("rejects 16 of 16 sampled answers") && $0.contains("rows.jsonl:21)") }, "\(remarks)")
+    }
+
     @Test("of answers that are partly references, only the accepted ones are learned", arguments: [2, 4])
     func someReferences(period: Int) async throws {
         let prepared = try await judged { $0 % period == 0 ? "rule:\($0)" : "ok \($0)" }

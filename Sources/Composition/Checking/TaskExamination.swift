@@ -219,6 +219,8 @@ public struct TaskExamination: Sendable, Encodable {
         if let rows = opened.rows as? JobTask, let files = opened.prepared?.files {
             readings = try await RoundTrip(of: rows).notes(place: files.place(of:))
             if let missing = rows.job.noteOnMissingCodec(place: files.place(of:)) { readings.append(missing) }
+        } else if let note = await KnownSolutions.noteOnReferences(of: task) {
+            readings.append(note)
         }
         remarks = task.remarks + readings + added.compactMap(\.self)
         let longest = leavesOut ? nil : longestPrompt

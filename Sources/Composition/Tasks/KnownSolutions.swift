@@ -112,8 +112,30 @@ package struct KnownSolutions: Sendable {
     /// - Parameter areKept: Whether the rows are a job's, which tolerates some wrong solutions.
     func note(of task: JSONLTask, areKept: Bool = false) -> String? {
         unfinished.first.map {
-            "\(counted(unfinished.count, "row")) \(areKept ? "kept" : "left out") whose solution does not finish within the limits of the sandbox "
-                + "(\(task.place(of: $0.line)): \($0.feedback.shown))"
+            "\(counted(unfinished.count, "row")) \(areKept ? "kept" : "left out") whose solution does not finish within the limits "
+                + "of the sandbox (\(task.place(of: $0.line)): \($0.feedback.shown))"
+        }
+    }
+
+    /// A note if a user's program rejects the answers of rows without a solution as responses, while other rows have one.
+    static func noteOnReferences(of task: JSONLTask) async -> String? {
+        // Without any solution, the answers have been tried in their place.
+        guard task.rowVerifier.card.judge == .program, task.problems.contains(where: { task.solution(to: $0.problem) != nil }) else {
+            return nil
+        }
+        let bare = task.problems.compactMap { line, problem -> Trial? in
+            if problem.reference.isEmpty || task.solution(to: problem) != nil { return nil }
+            return Trial(line: line, problem: problem, response: problem.reference)
+        }
+        let tried = spread(bare, most: askedOfCommand)
+        var rejected: [Int] = []
+        for trial in tried where !Task.isCancelled {
+            let verdict = await task.verifier.verdict(on: trial.response, for: trial.problem)
+            if verdict.reward != nil && !verdict.isCorrect { rejected.append(trial.line) }
+        }
+        return rejected.first.map {
+            "the verifier rejects \(rejected.count) of \(counted(tried.count, "sampled answer")) as responses (\(task.place(of: $0))), "
+                + "so they are only its references, and the model does not learn them"
         }
     }
 

@@ -35,9 +35,9 @@ extension PreparedJob {
             withdrawResponses(
                 at: areMost ? group.filter { verdicts[$0] != true } : rejected, keepsLabels: !(areMost && areAnswers),
                 note:
-                    "the verifier rejects \(rejected.count) of \(verdicts.count) \(sort) as responses (\(files.place(of: rows[first]))), so "
-                    + "the model does not learn them, and practises their rows; to teach responses, write ones that it accepts into a "
-                    + "column 'solution'")
+                    "the verifier rejects \(rejected.count) of \(verdicts.count) \(sort) as responses "
+                    + "(\(files.place(of: rows[first]))), so the model does not learn them, and practises their rows; to teach "
+                    + "responses, write ones that it accepts into a column 'solution'")
         }
     }
 

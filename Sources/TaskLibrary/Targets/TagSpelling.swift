@@ -72,8 +72,8 @@ struct TagSpelling: Sendable, Hashable, Codable {
         if case .listed(let tags)? = spelling?.style, let inner = tags.filter({ $0.value.hasPrefix("I-") }).min(by: { $0.key < $1.key }) {
             reading = "\(inner.key.shown) continues an entity that \(String(inner.value.dropFirst(2)).shown) begins"
         }
-        return
-            "the tags are numbers; by their order in the rows, \((spelling?.outside ?? "0").shown) marks no entity, and \(reading); \(remedy)"
+        let outside: String = spelling?.outside ?? "0"
+        return "the tags are numbers; by their order in the rows, \(outside.shown) marks no entity, and \(reading); \(remedy)"
     }
 
     private static func usual(_ tag: String, in style: Style) -> String? {
