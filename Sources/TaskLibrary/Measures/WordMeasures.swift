@@ -69,7 +69,7 @@ enum WordMeasures {
     }
 
     /// SQuAD's F1 of words with the best reference, 0…1; "no answer" shares no words with an answer.
-    static func wordF1(of response: String, references: [String], split: (String) -> [Substring] = WordMeasures.answerWords) -> Double {
+    static func wordF1(of response: String, references: [String], split: (String) -> [Substring] = { answerWords(in: $0) }) -> Double {
         let words = split(response)
         let refusal = split(PassageVerifier.noAnswer)
         let comparable = references.map(split).filter { ($0 == refusal) == (words == refusal) }

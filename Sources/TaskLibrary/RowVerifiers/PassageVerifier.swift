@@ -22,7 +22,9 @@ package struct PassageVerifier: ReferenceVerifier {
 
     package func verdict(onAnswer answer: String, reference: String) -> Verdict {
         let references = TextVerifier.texts(in: reference)
-        let split: (String) -> [Substring] = keepsSigns ? WordMeasures.exactWords : WordMeasures.answerWords
+        func split(_ text: String) -> [Substring] {
+            keepsSigns ? WordMeasures.exactWords(in: text) : WordMeasures.answerWords(in: text)
+        }
         let words = split(answer)
         if references.contains(where: { split($0) == words }) { return .correct }
         return partly(WordMeasures.wordF1(of: answer, references: references, split: split), "the response is not the passage's answer")
