@@ -35,7 +35,9 @@ struct AnswerMeaningTests {
         let job = try await scratch.job(
             "quiz.csv", ["question,\(columns),label"] + (0..<60).map { "q\($0),\(cells),\(answers[$0 % answers.count])" }
         ).job
-        #expect(job.rows.map(\.reference) == (0..<60).map { ["A", "B", "C", "D"][$0 % answers.count] })
+        let letters = ["A", "B", "C", "D"]
+        let expected: [String] = (0..<60).map { letters[$0 % answers.count] }
+        #expect(job.rows.compactMap(\.reference) == expected)
         #expect(job.rows[0].prompt.contains("A. text 0\n"))
     }
 
@@ -80,8 +82,10 @@ struct AnswerMeaningTests {
     @Test("of answers that are partly references, only the accepted ones are learned", arguments: [2, 4])
     func someReferences(period: Int) async throws {
         let prepared = try await judged { $0 % period == 0 ? "rule:\($0)" : "ok \($0)" }
-        #expect(prepared.job.rows.map { $0.response == nil } == (0..<60).map { $0 % period == 0 })
-        #expect(prepared.notes.contains { $0.contains("rejects \(60 / period) of 60 answers") }, "\(prepared.notes)")
+        let withdrawn: [Int] = prepared.job.rows.filter { $0.response == nil }.map { $0.line - 1 }
+        #expect(withdrawn == Array(stride(from: 0, to: 60, by: period)))
+        let words = "rejects \(60 / period) of 60 answers"
+        #expect(prepared.notes.contains { $0.contains(words) }, "\(prepared.notes)")
     }
 
     @Test(

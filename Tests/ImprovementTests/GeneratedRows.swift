@@ -43,7 +43,8 @@ struct GeneratedRows {
             let label = [["[BUG]", "{docs}", "[F]"], ["0", "1", "2"], ["C++", "C", "C#"], ["好", "плохо", "é"]][style % 4][number % 3]
             return row("label", padded(label), label)
         case .labelSets:
-            let chosen: [String] = ["[UI]", "blå", "紅"].enumerated().filter { (number % 7 + 1) >> $0.offset & 1 == 1 }.map(\.element)
+            let sets: [[String]] = [["[UI]"], ["blå"], ["紅"], ["[UI]", "blå"], ["紅", "blå"], ["[UI]", "blå", "紅"]]
+            let chosen: [String] = sets[number % sets.count]
             let cell = style % 2 == 0 ? Self.list(chosen.map(\.jsonLiteral)) : chosen.joined(separator: style % 4 == 1 ? "|" : "; ")
             return row("labels", style % 2 == 0 ? cell : padded(cell), cell)
         case .scores:
@@ -113,14 +114,15 @@ struct GeneratedRows {
 
     /// Rows whose entities have offsets; `style` chooses their unit, their first value, their end, their notation and the columns.
     mutating func rowsWithOffsets(style: Int, count: Int = 60, openings: [String] = Self.openings) -> [Row] {
-        (0..<count).map { number in
+        (0..<count).map { (number: Int) -> Row in
             let (name, city) = (pick(Self.names), pick(Self.cities))
             let parts = ["\(pick(openings))Today ", name, " flew to ", city, " on day \(number).\(pick(Self.spaces))"]
             func length(_ count: Int) -> Int {
                 let start = parts.prefix(count).joined()
                 return [start.unicodeScalars.count, start.utf16.count, start.utf8.count][style % 3]
             }
-            let (first, last) = [(0, 0), (0, -1), (1, 0), (0, 0)][style / 3 % 4]
+            let shifts: [(Int, Int)] = [(0, 0), (0, -1), (1, 0), (0, 0)]
+            let (first, last) = shifts[style / 3 % 4]
             let entities = [(1, "PER"), (3, "LOC")].map { (index: Int, type: String) -> String in
                 let (start, end) = ("\(length(index) + first)", "\(length(index + 1) + last)")
                 if style % 2 == 0 { return Self.list([start, end, type.jsonLiteral]) }

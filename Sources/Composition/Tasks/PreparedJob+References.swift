@@ -25,7 +25,7 @@ extension PreparedJob {
             let rows = job.rows
             let group = rows.indices.filter { rows[$0].response != nil && rows[$0].isAnswerAlone == areAnswers }
             // The trial of the verifier, which follows, reports a program that gives no verdict.
-            guard let verdicts = try await verdicts(on: group, by: verifier, tell: host.environment.notify) else { return }
+            guard let verdicts = try await acceptance(of: group, by: verifier, host: host) else { return }
             let rejected = group.filter { verdicts[$0] == false }
             guard let first = rejected.first else { continue }
             let areMost = 2 * rejected.count > verdicts.count
@@ -44,9 +44,7 @@ extension PreparedJob {
     /// Whether the program accepts the responses of some rows, by their indices; nil if it gives no verdict on one.
     ///
     /// A sample stands for all rows if its verdicts agree.
-    private func verdicts(on group: [Int], by verifier: any Verifier, tell: @escaping @Sendable (String) -> Void) async throws -> [Int:
-        Bool]?
-    {
+    private func acceptance(of group: [Int], by verifier: any Verifier, host: ProgramHost) async throws -> [Int: Bool]? {
         var found: [Int: Bool] = [:]
         let limits = Self.triedResponses
         for count in [limits.first, limits.sample, limits.most] {
@@ -55,7 +53,7 @@ extension PreparedJob {
                 let (response, problem) = (job.rows[index].shownAnswer, job.problem(of: job.rows[index]))
                 let verdict =
                     found.isEmpty
-                    ? await FirstVerdict.awaited(tell: tell) { await verifier.verdict(on: response, for: problem) }
+                    ? await FirstVerdict.awaited(tell: host.environment.notify) { await verifier.verdict(on: response, for: problem) }
                     : await verifier.verdict(on: response, for: problem)
                 guard verdict.reward != nil else { return nil }
                 found[index] = verdict.isCorrect
