@@ -181,6 +181,12 @@ struct AnswerMeaningTests {
         #expect(measure.key == "entityF1" && counts == [1, 2, 2])
     }
 
+    @Test("a sorted list of numbers is no list of tags")
+    func sortedNumbers() async throws {
+        let prepared = try await job(text: { "\($0 + 200) \($0) \($0 + 100)" }, { "\"\($0) \($0 + 100) \($0 + 200)\"" })
+        #expect(prepared.job.header.kind == .shortAnswers)
+    }
+
     // MARK: - Scores
 
     @Test(

@@ -39,6 +39,6 @@ enum AnswerNotation {
 
     /// Whether the signs of a text carry its meaning, as in patterns, paths and addresses.
     static func isSymbolic(_ text: String) -> Bool {
-        looksLikeJSON(text) || text.contains(/[\\^]|\.\*|\*\.|[\])][*+?{]|:\/\/|^[.~]*\/\w/)
+        looksLikeJSON(text) || text.contains(/[\\^]|###|\.\*|\*\.|[\])][*+?{]|:\/\/|^[.~]*\/\w/)
     }
 }

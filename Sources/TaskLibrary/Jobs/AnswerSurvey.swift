@@ -183,7 +183,9 @@ struct AnswerSurvey {
         guard shareOfRows({ tags(in: $0.text).count == IndexedText(question(of: $0)).tokenRanges.count }) > 0.9 else { return false }
         let rows: [[String]] = sample.map { tags(in: $0.text) }
         guard let spelling = TagSpelling(rows), !areVectors else { return false }
-        return rows.joined().contains { spelling.usual($0).hasPrefix("B-") }
+        // A sorted list also has a number for each word, but no tag that most words share.
+        let usual: [String] = rows.joined().map(spelling.usual)
+        return 3 * usual.count(where: { $0 == "O" }) >= usual.count && usual.contains { $0.hasPrefix("B-") }
     }
 
     /// Whether each answer lists alternatives, as in SQuAD and TriviaQA.

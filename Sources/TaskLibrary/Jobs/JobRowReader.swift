@@ -183,7 +183,8 @@ struct JobRowReader {
             }
             if header.kind != .objects, case .string(let cell) = answer.value.spelled { return cell.withoutMarks.withoutOuterSpace }
             // The members keep the order in which the user wrote them, which is often that of the text.
-            let written = if case .string(let text) = answer.value { text } else { Self.written(answer.field, of: source) }
+            let written =
+                if case .string(let text) = answer.value { text.withoutOuterSpace } else { Self.written(answer.field, of: source) }
             // Programs rely on responses of objects having no null members; `AnswerChanges` reports that.
             let keepsNulls = header.kind != .objects
             return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : JSONNode.spaced($0, keepsNulls: keepsNulls) }
