@@ -2,7 +2,6 @@
 
 import Autodidact
 import Composition
-import Randomness
 import Remote
 import RunStore
 import TaskLibrary
@@ -87,6 +86,7 @@ extension PreparedJob {
         if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
         try await self.init(request.task, for: reading, host: host)
         try await unlearnReferences(host: host)
+        try await noteRoundTrip(host: host)
         if let sure = request.sure, let warning = try Certification.check(accuracy: sure, for: job, isAtEndpoint: request.isAtEndpoint) {
             environment.notify(warning)
         }
@@ -104,39 +104,6 @@ extension PreparedJob {
                 + "'\(first.shown)'; to keep them, name the model with --from in place of --model")
     }
 
-    /// Keeps the answers from being learned if the user's program rejects most as responses: then they are only its references.
-    private mutating func unlearnReferences(host: ProgramHost) async throws {
-        guard let name = job.header.verifier, VerifierName(name)?.kind.card.judge == .program, job.header.kind == .shortAnswers,
-            job.header.harness == nil
-        else { return }
-        // A column `solution` holds responses for an executable, but TRL's functions take their reference from it.
-        let column = job.header.columns.answer ?? job.header.columns.impliedAnswer ?? "answer"
-        let isFunction = ProgramName(name).isRewardFunction
-        guard isFunction || column != "solution" else { return }
-        let verifier = try task(host: host).family.verifier
-        // Bare answers and solutions are judged apart, since a file may have rows of both sorts.
-        for areAnswers in isFunction ? [true, false] : [true] {
-            let group = job.rows.indices.filter { job.rows[$0].response != nil && job.rows[$0].isAnswerAlone == areAnswers }
-            let tried = group.drawn(JobTask.triedSolutions, key: SeedTree(root: 0)("tried answers")).map { job.rows[$0] }
-            var rejected = 0
-            for row in tried {
-                let problem = job.problem(of: row)
-                let verdict = await FirstVerdict.awaited(tell: host.environment.notify) {
-                    await verifier.verdict(on: row.shownAnswer, for: problem)
-                }
-                // The trial of the verifier, which follows, reports a program that gives no verdict.
-                guard verdict.reward != nil else { return }
-                if !verdict.isCorrect { rejected += 1 }
-            }
-            guard 2 * rejected > tried.count else { continue }
-            let sort = areAnswers ? "answers" : "solutions"
-            withdrawResponses(
-                at: group,
-                note: "the verifier rejects \(rejected) of \(tried.count) sampled \(sort) as responses, so the model does not learn them, "
-                    + "and practises their rows; to teach responses, write ones that it accepts into a column 'solution'")
-        }
-    }
-
     /// Reports the notes on the rows, opens the task with so many seconds left, starts its programs, and tries its solutions.
     func start(maximumTokens: Int, seconds: Double, backend: BackendSettings, host: ProgramHost) async throws -> OpenedTask {
         for note in notes { host.environment.notify("note: " + note) }
@@ -149,10 +116,8 @@ extension PreparedJob {
 }
 
 extension JobTask {
-    /// The most rows whose own answers are judged within the time limit; `check` has no such limit.
-    private static let mostJudgedRows = 1_000
-    /// The same for tests and programs, which may be slow.
-    fileprivate static let triedSolutions = 8
+    /// The most rows whose own answers are judged by tests or a program, which may be slow; `check` runs all tests.
+    private static let triedSolutions = 8
 
     /// Judges the rows' own answers, and returns a note on the faulty ones; nil if none is found.
     ///
@@ -165,7 +130,7 @@ extension JobTask {
         // Queries have run when the rows were read, and preferences are ranked.
         guard card.judge == .rules, !card.startsProcesses, kind != .queries, kind != .preferences else { return nil }
         var faults: [(row: Job.Row, reason: String)] = []
-        for problem in problems.prefix(Self.mostJudgedRows) {
+        for problem in problems {
             try Task.checkCancellation()
             guard let row = self.row(of: problem) else { continue }
             for response in row.responses {
@@ -173,8 +138,8 @@ extension JobTask {
             }
         }
         guard let first = faults.first else { return nil }
-        let count = (problems.count > Self.mostJudgedRows ? "at least " : "") + counted(faults.count, "faulty answer")
-        return "\(count) kept (\(files.place(of: first.row)): \(first.reason)); correct or delete such rows"
+        return
+            "\(counted(faults.count, "faulty answer")) kept (\(files.place(of: first.row)): \(first.reason)); correct or delete such rows"
     }
 
     /// The fault of a row's own answer; nil if it has none.

@@ -47,8 +47,9 @@ package struct Predictor: Sendable {
         let round: Int?
 
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
-            // A program that reads only earlier formats would ignore these fields, and answer differently.
-            format = output.readsWholeTexts != nil ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
+            // A program that reads only earlier formats would ignore these parts, and answer differently.
+            let isRecent = codec.isRecent || output.readsWholeTexts != nil
+            format = isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
             self.codec = codec
             self.output = output

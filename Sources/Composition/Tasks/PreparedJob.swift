@@ -96,6 +96,7 @@ package struct PreparedJob: Sendable {
         job.header.columns.impliedAnswer = nil
         job.header.columns.unread = nil
         job.header.columns.decisive = nil
+        job.header.columns.keepsText = nil
         if JobMeasure.primary(for: job.header) == nil { job.header.codec = nil }
     }
 
@@ -162,10 +163,25 @@ package struct PreparedJob: Sendable {
     }
 
     /// Keeps the responses of some rows from being learned, with a note that says why; their references stay.
-    package mutating func withdrawResponses(at indices: [Int], note: String) {
+    ///
+    /// - Parameter keepsLabels: False if the job's labels are references too, to which responses must not be held.
+    mutating func withdrawResponses(at indices: [Int], keepsLabels: Bool, note: String) {
         for index in indices { job.rows[index].response = nil }
         job.header.codec = nil
+        if job.header.kind == .labels && !keepsLabels {
+            job.header.kind = .shortAnswers
+            job.header.labels = []
+            // The instruction has listed the labels; its notes have been made already.
+            _ = instruct()
+        }
         notes.append(note)
+    }
+
+    /// Adds notes on the given answers that would not come back from a predictor.
+    package mutating func noteRoundTrip(host: ProgramHost) async throws {
+        guard job.header.verifier == nil, job.header.harness == nil, job.header.codec != nil || job.header.kind == .choices else { return }
+        let found = try await RoundTrip(of: try JobTask(job, programs: host)).notes(place: files.place(of:))
+        notes += found
     }
 
     /// Writes the system message, and returns the notes on it.

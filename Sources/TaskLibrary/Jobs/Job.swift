@@ -67,7 +67,8 @@ public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
     fileprivate var format: Int {
         switch self {
         case .labels, .shortAnswers, .objects, .numbers, .math, .choices, .queries, .programs, .preferences, .toolCalls: 2
-        case .text, .labelSets, .scores, .entities, .passages, .calculations, .exact: 5
+        case .text, .labelSets, .scores, .entities, .calculations, .exact: 5
+        case .passages: 7
         }
     }
 }
@@ -122,7 +123,15 @@ package struct Job: Sendable, Hashable {
         /// The members that a model's answers state even if they are null.
         var nullMembers: [String]?
         /// The form of the answers for a model with a task head; nil if no such model can give them.
-        package var codec: AnswerCodec?
+        package var codec: AnswerCodec? {
+            didSet { if codec?.isRecent == true { autodidactJob = max(7, autodidactJob) } }
+        }
+        /// The spelling of tags, if it is not the usual one.
+        ///
+        /// A job with one has format 7.
+        var tagSpelling: TagSpelling? {
+            didSet { if tagSpelling != nil { autodidactJob = max(7, autodidactJob) } }
+        }
         /// The form to which a language model's responses are held; nil if they are free.
         package var shape: ResponseShape?
 
@@ -224,9 +233,6 @@ package struct Job: Sendable, Hashable {
             split: row.split)
     }
 
-    /// The whole row of each problem, as far as the rows keep their columns.
-    package var wholeRows: [Problem.ID: String] { rows.reduce(into: [:]) { $0[problem(of: $1).id] = $1.columns } }
-
     /// The job as a release before format 6 wrote it.
     package var withoutColumns: Job {
         guard header.keepsColumns == true else { return self }
@@ -265,12 +271,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...6 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...7 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...6 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 6; use a newer release")
+        guard 1...7 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 7; use a newer release")
         }
     }
 }
@@ -295,12 +301,16 @@ public struct JobTask: TaskFamily {
     /// The problems that have an answer, in the order of the rows.
     package let problems: [Problem]
     package let rowVerifier: any RowVerifier
+    /// The whole row of each problem, as far as the rows keep their columns.
+    package let wholeRows: [Problem.ID: String]
     private let rows: [Problem.ID: Job.Row]
 
     /// The task of a job; `verifier` must be the one that the job's kind names.
     package init(_ job: Job, verifier: any RowVerifier) {
         let all = job.rows.map(job.problem)
-        let verifier = verifier.reading { job.wholeRows }
+        let whole: [Problem.ID: String] = zip(all, job.rows).reduce(into: [:]) { $0[$1.0.id] = $1.1.columns }
+        let verifier: any RowVerifier = verifier is PassageVerifier ? PassageVerifier(of: job.header) : verifier.reading { whole }
+        wholeRows = whole
         (self.job, rowVerifier) = (job, verifier)
         problems = zip(all, job.rows).filter { $1.reference != nil }.map(\.0)
         unlabelledProblems = zip(all, job.rows).filter { $1.reference == nil }.map(\.0)

@@ -133,6 +133,7 @@ package struct JobReader {
         }
         let usable = try await read(sources, of: main, by: reader)
         var rows = usable.rows
+        reader.census = usable.census
         if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
@@ -190,19 +191,20 @@ package struct JobReader {
         }
         let learned = options.isTestOnly && options.verifier == nil ? options.learned : nil
         job.header.codec = learned?.codec ?? AnswerCodec(job)
-        if isTrained && options.seconds != nil { noteMissingCodec(of: file.name, test: testName) }
+        let testFile = testName
+        let place: (Job.Row) -> String = { row in
+            let own: String = row.split == .sealed ? testFile ?? file.name : file.name
+            return "\(row.file ?? own):\(row.line)"
+        }
+        if !options.areGoals && options.verifier == nil {
+            trimEntities(place: place)
+            recordTagSpelling(learned: learned?.tagSpelling)
+            noteExtremeScores(place: place)
+        }
+        if isTrained, options.seconds != nil, let note = job.noteOnMissingCodec(place: place) { notes.append(note) }
         // `run`, which has no time limit, samples objects freely.
         let isFree = options.areGoals || job.header.kind == .objects && options.seconds == nil
         job.header.shape = learned != nil || isFree ? learned?.shape : ResponseShape(job)
-    }
-
-    /// Reports entities and answers in passages that predictors cannot learn.
-    private mutating func noteMissingCodec(of file: String, test: String?) {
-        let reason = AnswerCodec.objection(to: job) { row in
-            let own: String = row.split == .sealed ? test ?? file : file
-            return "\(row.file ?? own):\(row.line)"
-        }
-        if let reason { notes.append("only a language model can learn these rows: \(reason)") }
     }
 
     /// Reports the rows that splitting merged or left out, and the labels that it could not test.
@@ -272,7 +274,7 @@ package struct JobReader {
 
     /// The rows of a file that can be used, and the chats among them that were cut; a few unusable rows are left out with a note.
     private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> (
-        rows: [Job.Row], cut: [FirstCalls.Chat]
+        rows: [Job.Row], cut: [FirstCalls.Chat], census: ChoiceCensus
     ) {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         var reader = reader
@@ -281,6 +283,7 @@ package struct JobReader {
         if let guess = parsed.file.encodingGuess { notes.append("\(name) was read as \(guess)") }
         notes += parsed.notes
         let reading = try reader.reading(of: parsed.file, first: sources.map(\.fields))
+        if let answer = reading.census.doubtfulNumber { notes.append("\(name): " + JSONLTask.placesNote(on: answer)) }
         var (rows, faults, empty, unusable) = ([Job.Row](), [(line: Int, fault: TaskFileFault)](), [Int](), [(line: Int, reason: String)]())
         var remarks = RowRemarks()
         var gaps: [(line: Int, mark: String)] = []
@@ -343,7 +346,7 @@ package struct JobReader {
         }
         let calls = FirstCalls(rows, sources: sources, header: job.header, file: name, areGoals: options.areGoals)
         notes += calls.notes
-        return (rows: calls.rows, cut: calls.cut)
+        return (rows: calls.rows, cut: calls.cut, census: reading.census)
     }
 
     /// A random part of a very large file.

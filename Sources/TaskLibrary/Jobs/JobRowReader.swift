@@ -12,6 +12,8 @@ struct JobRowReader {
     var missing: MissingValues?
     /// Whether a row without a worked solution has no response to learn.
     var needsSolution = false
+    /// The way in which the training file names its choices; nil until that file has been read.
+    var census: ChoiceCensus?
 
     /// The facts that hold for a whole file, such as its decimal sign and whether choices count from 0.
     func reading(of file: RowFile, first rows: [JobFields]) throws(TaskFileError) -> RowReading {
@@ -22,7 +24,8 @@ struct JobRowReader {
             return stated.compactMap { header.columns.readableAnswer(in: $0)?.value }
         }
         do {
-            return try RowReading(of: file, fields: RowFields(prompt: "prompt", answer: answer), verifier: verifier, answers: answers)
+            let fields = RowFields(prompt: "prompt", answer: answer)
+            return try RowReading(of: file, fields: fields, verifier: verifier, answers: answers, after: census)
         } catch {
             throw TaskFileError(file: file.name, fault: error)
         }
@@ -31,8 +34,10 @@ struct JobRowReader {
     /// The row; nil if it has no prompt.
     func row(_ source: RowFile.Row, _ fields: JobFields, as reading: RowReading) throws(TaskFileFault) -> Job.Row? {
         let columns = header.columns
-        guard let question = try columns.question(in: fields), let asked = try columns.conversation(in: fields.members, kind: header.kind)
-        else {
+        let whole = columns.restoringMarks(in: fields.members) {
+            (JSONNode.parts(of: String(decoding: source.json, as: UTF8.self)) ?? []).map { (name: $0.name ?? "", json: $0.text) }
+        }
+        guard let question = try columns.question(in: fields), let asked = try columns.conversation(in: whole, kind: header.kind) else {
             return nil
         }
         var row = Job.Row(line: source.number, prompt: asked.transcript, conversation: asked.unlessPlain), members = fields.members
@@ -178,7 +183,8 @@ struct JobRowReader {
             }
             if header.kind != .objects, case .string(let cell) = answer.value.spelled { return cell.withoutMarks.withoutOuterSpace }
             // The members keep the order in which the user wrote them, which is often that of the text.
-            let written = if case .string(let text) = answer.value { text } else { Self.written(answer.field, of: source) }
+            let written =
+                if case .string(let text) = answer.value { text.withoutOuterSpace } else { Self.written(answer.field, of: source) }
             // Programs rely on responses of objects having no null members; `AnswerChanges` reports that.
             let keepsNulls = header.kind != .objects
             return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : JSONNode.spaced($0, keepsNulls: keepsNulls) }
