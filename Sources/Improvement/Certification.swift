@@ -10,7 +10,7 @@ struct Certification {
     let rule: SureRule
     let figures: ImprovementResult.Sure
 
-    init(accuracy: Double, of measured: FinalTest.Measurement, on job: Job) {
+    init(accuracy: Double, risk: Double? = nil, of measured: FinalTest.Measurement, on job: Job) {
         let novelty = NoveltyCheck(
             training: job.rows.filter { $0.split == .train }.map(\.prompt), validation: job.answered(.heldOut).map(\.prompt))
         func sample(_ episode: Episode) -> LearnThenTest.Sample {
@@ -18,7 +18,8 @@ struct Certification {
             let mayPass = episode.stopReason != .length && episode.sampledTokens > 0 && !isNovel
             return LearnThenTest.Sample(confidence: mayPass ? exp(episode.logprob) : nil, isRight: episode.verdict.isCorrect)
         }
-        let outcome = LearnThenTest(accuracy: accuracy).outcome(validation: measured.heldOut.map(sample), test: measured.after.map(sample))
+        let outcome = LearnThenTest(accuracy: accuracy, risk: risk ?? LearnThenTest.level).outcome(
+            validation: measured.heldOut.map(sample), test: measured.after.map(sample))
         let threshold: Double? = if case .certified(let selection) = outcome { selection.threshold } else { nil }
         rule = SureRule(accuracy: accuracy, threshold: threshold, novelty: novelty)
         figures = ImprovementResult.Sure(outcome, accuracy: accuracy, n: measured.after.count)

@@ -93,6 +93,8 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var embeddings: String?
     /// The share of the sure answers that must be right, such as 0.97, for which a threshold is certified; nil for none.
     public var sure: Double?
+    /// The chance of a false certificate, if the rounds of a server share the usual 5 %.
+    package var sureRisk: Double?
     /// The job to learn if the file is a log of several, by its place in the order of size, from 1; nil for the largest.
     public var job: Int?
 

@@ -247,7 +247,7 @@ final class OpenImprovement {
         result.id = record.id
         result.isAgreement = record.header.isLog
         if let accuracy = record.request.sure {
-            let certification = Certification(accuracy: accuracy, of: measured, on: job.job)
+            let certification = Certification(accuracy: accuracy, risk: record.request.sureRisk, of: measured, on: job.job)
             record.sure = certification.rule
             result.sure = certification.figures
         }

@@ -44,14 +44,17 @@ package struct LearnThenTest: Sendable {
 
     /// The share of the selected answers that must be right, above 0 and below 1.
     package let accuracy: Double
+    /// The chance of certifying wrongly; below `level` if several tests share that.
+    private let risk: Double
 
-    package init(accuracy: Double) {
+    package init(accuracy: Double, risk: Double = Self.level) {
         precondition(accuracy > 0 && accuracy < 1, "an accuracy of \(accuracy) cannot be certified")
         self.accuracy = accuracy
+        self.risk = risk
     }
 
     /// The fewest answers that certify the accuracy, if none of them is wrong.
-    package var fewestAnswers: Int { Int((log(Self.level) / log(accuracy)).rounded(.up)) }
+    package var fewestAnswers: Int { Int((log(risk) / log(accuracy)).rounded(.up)) }
 
     /// Tests the thresholds that the validation rows give; the test rows must not have influenced the model.
     package func outcome(validation: [Sample], test: [Sample]) -> Outcome {
@@ -59,7 +62,7 @@ package struct LearnThenTest: Sendable {
         var certified: Selection?
         var level = 0.0
         for (threshold, share) in sequence(from: validation, testRows: test.count) {
-            level += share * Self.level
+            level += share * risk
             if level == 0 { continue }
             let reached = tested.last { $0.threshold >= threshold }
             let selection = Selection(threshold: threshold, count: reached?.count ?? 0, right: reached?.right ?? 0)
@@ -70,7 +73,7 @@ package struct LearnThenTest: Sendable {
         let best = tested.max { lowerBound($0) < lowerBound($1) } ?? Selection(threshold: 1, count: 0, right: 0)
         guard Double(best.right) > accuracy * Double(best.count) else { return .tooManyErrors(best) }
         var factor = 1.25
-        while !isShown(right: Int(factor * Double(best.right)), of: Int(factor * Double(best.count)), at: Self.level) {
+        while !isShown(right: Int(factor * Double(best.right)), of: Int(factor * Double(best.count)), at: risk) {
             factor *= 1.1
             // A lead this small is the luck of having picked the best of all selections.
             if factor > 10 && best.right < best.count { return .tooManyErrors(best) }

@@ -50,6 +50,8 @@ struct ImproveCommand: AsyncParsableCommand {
             "Certify a confidence above which at least this share of the answers is right, such as 97%.", valueName: "share"),
         transform: Share.read)
     var sure: Double?
+    /// A server passes this to the process of a round.
+    @Option(help: .hidden) var sureRisk: Double?
     @Option(
         name: .customLong("job"),
         help: ArgumentHelp("The job to learn from a log of several, as the note on the log numbers them. (default: 1)", valueName: "n"),
@@ -80,6 +82,9 @@ struct ImproveCommand: AsyncParsableCommand {
     @OptionGroup(title: "Output") var output: OutputOptions
 
     func validate() throws {
+        if let sureRisk, sure == nil || !(sureRisk > 0 && sureRisk <= 0.05) {
+            throw ValidationError("--sure-risk needs --sure, and must be above 0 and at most 0.05")
+        }
         guard resume != nil else {
             if file == nil { throw ValidationError("name a file of rows, as in 'autodidact improve tickets.csv --time 20m'") }
             return
@@ -108,6 +113,7 @@ struct ImproveCommand: AsyncParsableCommand {
         (request.ask, request.answers, request.embeddings) = (asking.ask, asking.answers, asking.embeddings)
         request.from = from
         request.sure = sure
+        request.sureRisk = sureRisk
         request.job = loggedJob
         request.verifier = judged.verifier
         request.rubric = judged.rubric
