@@ -131,10 +131,11 @@ struct JobFields {
 extension JobColumns {
     /// The conversation that a model is asked for a row, in training and in `apply` alike; nil if the row's prompt is empty or absent.
     package func conversation(in members: [String: JSONNode], kind: JobKind) throws(TaskFileFault) -> AskedConversation? {
-        if template != nil, case let calls = LogRecord.all(in: members), let request = calls.first?.request {
+        if template != nil, case let calls = LogRecord.all(in: members), calls.first?.request != nil {
             // A row with several calls, with one of another job, or with one that is no conversation has no prompt for this model.
-            return calls.count == 1 ? (try? LoggedCall.conversation(in: request)).flatMap(question(inLogged:)) : nil
+            return calls.count == 1 ? question(in: calls[0]) : nil
         }
+        if template?.admits(RequestedFormat(of: .object(members), isWhole: false)) == false { return nil }
         let row = JobFields(members)
         guard var conversation = try question(in: row)?.conversation else { return nil }
         if kind == .choices, let choices = try TaskRow.choices(in: row.members, fields: RowFields(), verifier: AnswerVerifier(.choice)) {
