@@ -26,7 +26,9 @@ enum Member: Sendable {
 
     /// Reads a folder that `save` wrote.
     init(folder: URL, input: TaskHead.Input?, space: OutputSpace) throws {
-        guard try FileManager.default.contents(atPath: folder.appending(path: Self.checksumFile).path) == Self.checksums(in: folder) else {
+        // Git on Windows may end the lines with CRLF.
+        let stated = FileManager.default.contents(atPath: folder.appending(path: Self.checksumFile).path)?.filter { $0 != 0x0D }
+        guard try stated == Self.checksums(in: folder) else {
             throw Predictor.damage(of: folder)
         }
         if let input {
