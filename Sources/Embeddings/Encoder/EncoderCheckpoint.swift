@@ -1,5 +1,6 @@
 package import Foundation
 import LanguageModel
+import Texts
 
 /// An encoder's weights with its tokenizer, on which a task head can be trained.
 package struct EncoderCheckpoint: Sendable {
@@ -23,6 +24,7 @@ package struct EncoderCheckpoint: Sendable {
     }
 
     init(folder: URL, configuration: EncoderConfiguration) throws {
+        if let remedy = Conversion.remedy(forEncoder: folder) { throw EncoderError(description: "\(folder.path.shown) \(remedy)") }
         let tokenizerFile = folder.appending(path: "tokenizer.json")
         let architecture = configuration.architecture
         self.folder = folder

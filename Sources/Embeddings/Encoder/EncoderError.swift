@@ -8,6 +8,8 @@ public struct EncoderError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The encoder that messages recommend.
     package static let example = "sentence-transformers/all-MiniLM-L6-v2"
 
+    init(description: String) { self.description = description }
+
     /// A file or folder from which no encoder can be made.
     init(_ place: String, _ reason: String) {
         description = "\(place.shown): \(reason); use an encoder such as \(Self.example)"

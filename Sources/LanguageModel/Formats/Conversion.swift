@@ -1,4 +1,4 @@
-import Foundation
+package import Foundation
 import Texts
 
 /// Commands of other programs that bring a model or an adapter into a form that is read here, as one pastes them into a shell.
@@ -14,6 +14,28 @@ package enum Conversion {
         python(
             "from transformers import AutoModelForCausalLM as M, AutoTokenizer as T",
             "old, new = sys.argv[1:]; [C.from_pretrained(old).save_pretrained(new) for C in (M, T)]", folder.path, converted(folder))
+    }
+
+    /// The files from which transformers can make a `tokenizer.json`.
+    package static let tokenizerFiles = ["tokenizer.model", "spiece.model", "sentencepiece.bpe.model", "vocab.json", "vocab.txt"]
+
+    /// The remedy for an encoder's folder whose tokenizer or weights have an older format; nil if they have not.
+    package static func remedy(forEncoder folder: URL) -> String? {
+        func has(_ name: String) -> Bool { FileManager.default.fileExists(atPath: folder.appendingPathComponent(name).path) }
+        if !has("tokenizer.json"), let found = tokenizerFiles.first(where: has) {
+            return "has \(found) and no tokenizer.json; create that with transformers: \(tokenizer(folder))"
+        }
+        guard !has(SafetensorsCollection.fileName), has("pytorch_model.bin") else { return nil }
+        return "has pytorch_model.bin and no \(SafetensorsCollection.fileName); create that with transformers: "
+            + python("from transformers import AutoModel as M", "M.from_pretrained(sys.argv[1]).save_pretrained(sys.argv[1])", folder.path)
+    }
+
+    /// Downloads a repository of the hub into a folder, and writes its tokenizer as `tokenizer.json` there.
+    package static func download(_ repository: String, revision: String, into folder: String) -> String {
+        python(
+            "from huggingface_hub import snapshot_download as D; from transformers import AutoTokenizer as T",
+            "name, revision, new = sys.argv[1:]; D(name, revision=revision, local_dir=new); "
+                + "T.from_pretrained(new).backend_tokenizer.save(new + '/tokenizer.json')", repository, revision, folder)
     }
 
     /// Writes a tokenizer that sentencepiece or older files state as `tokenizer.json` beside them.

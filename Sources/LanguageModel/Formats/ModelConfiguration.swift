@@ -130,6 +130,9 @@ public struct ModelConfiguration: Hashable, Sendable {
     }
 
     static func family(_ modelType: String, file: String) throws(ConfigurationError) -> ModelFamily {
+        if ["bert", "distilbert", "roberta", "mpnet", "modernbert"].contains(modelType) {
+            throw .encoder(file: file, modelType: modelType)
+        }
         guard let family = ModelFamily.named(modelType) else {
             throw .unsupported(
                 file: file, field: Key.modelType.rawValue, found: "the architecture “\(modelType)”",
@@ -318,6 +321,8 @@ public enum ConfigurationError: Error, Hashable, Sendable, CustomStringConvertib
     case outOfRange(file: String, field: String, value: String, allowed: String)
     /// The model uses a feature that this engine does not have.
     case unsupported(file: String, field: String, found: String, supported: String)
+    /// The model is an encoder of this `model_type`, and no language model.
+    case encoder(file: String, modelType: String)
     /// The file cannot be written.
     case unwritable(file: String, reason: String)
 
@@ -334,6 +339,9 @@ public enum ConfigurationError: Error, Hashable, Sendable, CustomStringConvertib
             "\(file), field \(field.shown): \(value.shown) is not allowed (allowed: \(allowed.shown)); correct the field."
         case .unsupported(let file, let field, let found, let supported):
             "\(file), field \(field.shown): \(found.shown) is not supported (supported: \(supported)); use a model of a supported kind."
+        case .encoder(let file, let modelType):
+            "\(file) describes an encoder (\(modelType.shown)), which writes no text; name it with --embeddings, as in 'improve FILE --by "
+                + "encoder --embeddings MODEL'."
         case .unwritable(let file, let reason):
             "\(file) cannot be written (\(reason.shown)); check the folder, its permissions and the free space."
         }

@@ -264,6 +264,7 @@ extension ConfigurationError {
         switch self {
         case .unreadable(_, let reason), .unwritable(_, let reason): reason
         case .missing(_, let field): "\(field) is missing"
+        case .encoder(_, let modelType): "\(modelType) is an encoder, and no language model"
         case .malformed(_, let field, let reason): "\(field): \(reason)"
         case .outOfRange(_, let field, let value, let allowed): "\(field) \(value) is not allowed (allowed: \(allowed))"
         case .unsupported(_, let field, let found, let supported): "\(field): \(found) is not supported (supported: \(supported))"

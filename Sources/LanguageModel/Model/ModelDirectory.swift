@@ -112,7 +112,7 @@ public struct ModelDirectory: Sendable {
     private static func otherForm(of missing: [String], in directory: URL) -> ModelDirectoryError? {
         let names = (try? FileManager.default.contentsOfDirectory(atPath: directory.path))?.sorted() ?? []
         let weights = names.first { $0.hasPrefix("pytorch_model") && $0.hasSuffix(".bin") }
-        let tokenizer = ["tokenizer.model", "spiece.model", "sentencepiece.bpe.model", "vocab.json"].first(where: names.contains)
+        let tokenizer = Conversion.tokenizerFiles.first(where: names.contains)
         let found = [
             missing.contains(SafetensorsCollection.fileName) ? weights : nil, missing.contains("tokenizer.json") ? tokenizer : nil,
         ].compactMap(\.self)

@@ -167,6 +167,9 @@ public struct HubDownload: Sendable {
             throw .noSafetensors(name, weights: other)
         }
         let missing = ["config.json", "tokenizer.json"].filter { !names.contains($0) }
+        if missing == ["tokenizer.json"], let file = Conversion.tokenizerFiles.first(where: names.contains) {
+            throw .otherTokenizer(name, file: file)
+        }
         guard missing.isEmpty else { throw .incomplete(name, missing: missing) }
     }
 

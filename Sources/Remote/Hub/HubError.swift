@@ -1,4 +1,5 @@
 public import Autodidact
+import LanguageModel
 import Texts
 
 /// An error in getting a model from the Hugging Face hub.
@@ -21,6 +22,8 @@ public enum HubError: Error, Sendable, Hashable {
     case noSafetensors(HubModelName, weights: [String])
     /// The repository lacks files that Autodidact needs.
     case incomplete(HubModelName, missing: [String])
+    /// The tokenizer exists only as this file of an older format.
+    case otherTokenizer(HubModelName, file: String)
     /// Autodidact does not support the model; nothing large was downloaded.
     case unreadableModel(HubModelName, reason: String)
     /// The disk is too small for it.
@@ -81,6 +84,9 @@ extension HubError: CustomStringConvertible {
                 + "; use a repository that has it, or convert the model with save_pretrained of transformers"
         case .incomplete(let name, let missing):
             "model '\(name)' has no \(missing.joined(separator: " and no ")), which is required; use another repository of the model"
+        case .otherTokenizer(let name, let file):
+            "model '\(name)' has \(file) and no tokenizer.json; convert it with transformers, and use './converted': "
+                + Conversion.download(name.repository, revision: name.reference, into: "converted")
         case .unreadableModel(let name, let reason): "model '\(name)' was not downloaded: \(reason.shown)"
         case .noSpace(let name, let needed, let free, let cache):
             "model '\(name)' needs \(Self.size(needed)), but \(Self.size(free)) are free for '\(cache.shown)'; make room, or set "

@@ -185,6 +185,7 @@ struct HubDownloadTests {
         let cases: [(change: [String: [UInt8]?], words: [String])] = [
             (["model.safetensors": nil], ["has no model.safetensors", "only pytorch_model.bin", "save_pretrained"]),
             (["tokenizer.json": nil], ["has no tokenizer.json"]),
+            (["tokenizer.json": nil, "vocab.txt": [0x61]], ["has vocab.txt and no tokenizer.json", "AutoTokenizer"]),
             (["config.json": nil, "adapter_config.json": [1]], ["it is an adapter", "--adapter"]),
             (["config.json": Array(#"{"model_type":"mamba"}"#.utf8)], ["was not downloaded", "mamba"]),
             (["model.safetensors.index.json": Array(#"{"weight_map":{"a":"../../x.safetensors"}}"#.utf8)], ["lists no safetensors"]),
