@@ -150,7 +150,7 @@ public struct TaskExamination: Sendable, Encodable {
         self.job = job
         unit = task.unit
         file = recognised ?? task.file
-        contentHash = try recognised.map { try InputFile($0, kind: "task file").contentHash() } ?? task.contentHash
+        contentHash = try opened.prepared?.files.contentHash() ?? task.contentHash
         verifier = task.rowVerifier.name
         problems = task.problems.count
         splits = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0.rawValue, task.count($0)) })

@@ -60,6 +60,12 @@ package struct JobFiles: Sendable, Codable {
         return start.contains("\"custom_id\"") && ["\"method\"", "\"status_code\"", "\"batch_req_"].contains(where: start.contains)
     }
 
+    /// The digest of the file of rows, or of the digests of a batch's files.
+    func contentHash() throws -> String {
+        let hashes = try (batchFiles.isEmpty ? [rows] : batchFiles).map { try InputFile($0, kind: "task file").contentHash() }
+        return batchFiles.isEmpty ? hashes[0] : ContentHash.hexadecimal(of: hashes.joined())
+    }
+
     /// The file that a row of a split is in.
     package func place(of row: Job.Row) -> String { "\(row.file ?? (row.split == .sealed ? test : nil) ?? rows):\(row.line)" }
 }
