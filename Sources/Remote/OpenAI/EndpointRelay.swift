@@ -132,6 +132,9 @@ package struct RelayFailure: Error, Hashable, CustomStringConvertible {
     static let busy = RelayFailure(429, "rate_limit_exceeded", "the server's queue is full; try again later", retryAfter: 1)
     static let filtered = RelayFailure(400, "content_filter", "the upstream API's content filter withheld the answer; ask in other words")
 
+    /// The failure of a server that has not yet reached its endpoint.
+    package static let unreachable = RelayFailure(.unreachable(url: "", reason: ""), reply: nil)
+
     private init(_ status: Int, _ code: String, _ description: String, retryAfter: Int? = nil) {
         (self.status, self.code, self.description, self.retryAfter) = (status, code, description, retryAfter)
     }

@@ -126,7 +126,7 @@ private struct HiddenFailure: Decodable {
 extension Attempt.Result {
     /// The result with the status that its body implies, if a gateway has sent a provider's failure as a success, and with the wait that
     /// its message asks for.
-    fileprivate var asMeant: Attempt.Result {
+    var asMeant: Attempt.Result {
         guard case .reply(var reply) = self else { return self }
         if 200...299 ~= reply.status {
             // Most responses do not contain the word, and need not be parsed twice.

@@ -10,13 +10,25 @@ final class EventStream: Sendable {
         var count = 0
         var usage: EndpointUsage?
         var error: ErrorBody?
+        /// Whether each choice of a chat has its finish reason.
+        var choices: [String: Bool] = [:]
+        var hasLastEvent = false
     }
 
     private let state = Mutex(State())
+    private let isOfResponses: Bool
     private let receive: @Sendable (String) -> Void
 
-    /// - Parameter receive: Gets each event, without the blank line that ends it.
-    init(receive: @escaping @Sendable (String) -> Void) { self.receive = receive }
+    /// - Parameters:
+    ///   - isOfResponses: Whether it is of the route `responses`, and not of a chat.
+    ///   - receive: Gets each event, without the blank line that ends it.
+    init(isOfResponses: Bool = false, receive: @escaping @Sendable (String) -> Void) {
+        self.isOfResponses = isOfResponses
+        self.receive = receive
+    }
+
+    /// Whether the API has ended its answer: by a stream's last event, or by a finish reason for each choice.
+    var isComplete: Bool { state.withLock { $0.hasLastEvent || !$0.choices.isEmpty && $0.choices.values.allSatisfy(\.self) } }
 
     /// The events that were passed on.
     var count: Int { state.withLock { $0.count } }
@@ -45,6 +57,7 @@ final class EventStream: Sendable {
                 state.error = state.error ?? data.flatMap(Self.error(in:))
                 // A comment before the first data must not fix the status, since an error may follow.
                 guard state.error == nil, data != nil || state.count > 0 else { continue }
+                if let data, !noteEnding(in: data.withoutOuterSpace, &state) { continue }
                 state.count += 1
                 events.append(event)
             }
@@ -55,6 +68,27 @@ final class EventStream: Sendable {
 
     /// Ends the body, whose last event may lack its blank line.
     func finish() { add(Data("\n\n".utf8)) }
+
+    /// Notes how far the answer has come, and returns whether the event is passed on.
+    private func noteEnding(in data: String, _ state: inout State) -> Bool {
+        if data == "[DONE]" {
+            // Clients stop reading here, and would miss the error about a response without its last event.
+            if !isOfResponses { state.hasLastEvent = true }
+            return state.hasLastEvent
+        }
+        let body = JSONObjectText(data)
+        if isOfResponses {
+            let endings: [JSONNode?] = ["completed", "incomplete", "failed"].map { .string("response." + $0) }
+            if endings.contains(body?.value(of: "type")) { state.hasLastEvent = true }
+        } else if case .array(let choices)? = body?.value(of: "choices") {
+            for choice in choices {
+                let index = choice[["index"]]?.text ?? "0"
+                let reason = choice[["finish_reason"]] ?? .null
+                state.choices[index] = state.choices[index] == true || reason != .null && reason != .string("")
+            }
+        }
+        return true
+    }
 
     private static func error(in data: String) -> ErrorBody? {
         guard data.contains("\"error\""), let body = JSONObjectText(data), body["error"] != nil || body["type"] == "\"error\"" else {

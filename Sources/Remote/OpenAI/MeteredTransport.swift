@@ -60,6 +60,10 @@ final class MeteredTransport: Transport {
             return reply.refused?.isOutputLimitReached == true ? nil : Spending(calls: 1)
         case .reply(let reply):
             guard let usage = EndpointUsage.stated(in: reply.body), let prompt = usage.promptTokens else {
+                // A gateway may send a provider's failure as a success.
+                if case .reply(let meant) = result.asMeant, !(200...299).contains(meant.status) {
+                    return cost(of: .reply(meant), sent: bytes, written: written)
+                }
                 tellOfNoUsage.withLock { $0.take() }?()
                 return Spending(calls: 1, tokens: bytes + min(written, reply.body.count))
             }

@@ -29,6 +29,17 @@ public enum OpenAIError: Error, Hashable, Sendable {
     case request(String)
 }
 
+extension OpenAIError {
+    /// Whether the endpoint is down or overloaded, so that the same request may succeed later.
+    package var isOutage: Bool {
+        switch self {
+        case .unreachable, .timedOut: true
+        case .refused(_, let status, _): status >= 500 || status == 408 || status == 429
+        default: false
+        }
+    }
+}
+
 extension OpenAIError: CustomStringConvertible {
     /// A one-sentence message with the remedy.
     public var description: String {

@@ -51,13 +51,15 @@ package final class RelayedCalls: Sendable {
     {
         var dialect = relay.policy.connection.dialect.now
         var asksForUsage = request["stream"] == "true" && relay.takesStreamOptions
-        let events = EventStream { [relay] in receive(relay.hidingKey(in: $0)) }
+        var unwanted: Set<RequestField> = []
+        var added: Set<RequestField> = []
+        let events = EventStream(isOfResponses: forResponses) { [relay] in receive(relay.hidingKey(in: $0)) }
         func post() async throws -> Reply {
             var request = request
             if forResponses {
                 adapt(forResponses: &request, to: dialect)
             } else {
-                try adapt(&request, to: dialect)
+                added = try adapt(&request, to: dialect, without: unwanted)
                 Self.addPlaceholders(to: &request, in: dialect)
                 // Without the counts the budget would miss the tokens of reasoning.
                 var options = request["stream_options"].flatMap { JSONObjectText($0) } ?? JSONObjectText()
@@ -70,13 +72,20 @@ package final class RelayedCalls: Sendable {
         // Each such request is refused once, since a shared dialect would let one client change the requests of another.
         while !forResponses, [400, 422].contains(reply.status), let refused = reply.refused {
             let dropsOptions = asksForUsage && refused.text.contains("stream_options")
-            guard dropsOptions || request["tools"] != nil && dialect.learnOfTools(from: refused) else { break }
+            if !dropsOptions && !(request["tools"] != nil && dialect.learnOfTools(from: refused)) {
+                // A request must not fail for a field that the client has not sent.
+                guard case let blamed = added.filter(refused.names), !blamed.isEmpty else { break }
+                unwanted.formUnion(blamed)
+            }
             if dropsOptions { asksForUsage = false }
             reply = try await post()
             if dropsOptions && reply.isSuccess && request["stream_options"] == nil { relay.leaveOutStreamOptions() }
         }
         if let error = events.error { throw relay.failure(inStream: error) }
-        if events.hasBegun { return nil }
+        if events.hasBegun {
+            if events.isComplete { return nil }
+            throw relay.failure(.inconsistent(url: relay.policy.address.url, reason: "its stream ended before the answer did"))
+        }
         try relay.check(reply, mayBeUnfinished: !forResponses)
         return try answer(in: reply.isSuccess ? reply : Reply(status: 200, body: Data(Self.unfinished.utf8)), forResponses: forResponses)
     }
@@ -120,7 +129,12 @@ package final class RelayedCalls: Sendable {
     }
 
     /// Names the model in a request for completions, spells its token limit and seed as the endpoint does, and adds the neutral values.
-    private func adapt(_ request: inout JSONObjectText, to dialect: EndpointDialect) throws {
+    ///
+    /// - Returns: The fields with a neutral value that it has added, which are none of `unwanted`.
+    @discardableResult
+    private func adapt(_ request: inout JSONObjectText, to dialect: EndpointDialect, without unwanted: Set<RequestField> = []) throws
+        -> Set<RequestField>
+    {
         func take(_ fields: RequestField...) -> Int? {
             guard let value = fields.lazy.compactMap({ [request] in request[$0.rawValue].flatMap { Int($0) } }).first else { return nil }
             for field in fields { request[field.rawValue] = nil }
@@ -139,11 +153,16 @@ package final class RelayedCalls: Sendable {
         plain.dialect = dialect
         plain.effort = request["reasoning"] == nil ? relay.policy.options.reasoningEffort : nil
         plain.offersTools = request["tools"] != nil
-        let unstated: [RequestField] =
-            (limit == nil ? [.maxTokens, .maxCompletionTokens] : []) + (seed == nil ? [.seed, .randomSeed] : [])
+        var unstated: [RequestField] =
+            (limit == nil ? [.maxTokens, .maxCompletionTokens] : []) + (seed == nil ? [.seed, .randomSeed] : []) + Array(unwanted)
+        // An endpoint that has refused `top_p` beside a temperature may take it alone.
+        if !isGreedy && !dialect.takes(.topP) && request[RequestField.topP.rawValue] != nil { unstated.append(.temperature) }
+        var added: Set<RequestField> = []
         for (field, value) in plain.fields where field != .prompt && !unstated.contains(field) && request[field.rawValue] == nil {
             request[field.rawValue] = try Self.json(value)
+            added.insert(field)
         }
+        return added.filter { RequestField.neutral[$0] != nil || $0 == .topP || $0 == .topK || $0 == .temperature && !isGreedy }
     }
 
     /// The same for the route `responses`, whose fields have one spelling.
@@ -210,7 +229,7 @@ package final class RelayedCalls: Sendable {
         }
         events?.finish()
         if let events, events.hasBegun {
-            count(events.usage, otherwise: events.count)
+            count(events.usage, otherwise: events.count + (events.isComplete ? 0 : Self.unseenTokens))
         } else if reply.isSuccess || reply.refused?.isOutputLimitReached == true {
             count(EndpointUsage.stated(in: reply.body), otherwise: reply.body.count)
         }

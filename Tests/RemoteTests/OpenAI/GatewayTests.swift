@@ -1,0 +1,66 @@
+import Autodidact
+import Foundation
+import Synchronization
+import Testing
+
+@testable import Remote
+
+@Suite("Failures that come with the status of a success")
+struct GatewayTests {
+    private struct Fixed: Transport {
+        let body: String
+
+        func exchange(_ path: String, body sent: Data?, head: RequestHeaders, within limit: Duration) -> Reply {
+            Reply(status: 200, body: Data(body.utf8))
+        }
+
+        func close() {}
+    }
+
+    private final class Log: Sendable {
+        let lines = Mutex<[String]>([])
+    }
+
+    @Test(
+        "an error in the body costs what its own status would, and is no answer without usage",
+        arguments: [
+            (#"{"error": {"message": "Provider returned error", "code": 429}}"#, 0),
+            (#"{"error": {"message": "Provider returned error", "code": 502}}"#, 1),
+            (#"{"choices": [{"error": {"message": "Provider returned error", "code": 429}}]}"#, 0),
+            (#"{"object": "error", "message": "The engine is dead", "code": 500}"#, 1),
+        ])
+    func cost(body: String, calls: Int) async throws {
+        let meter = SpendingMeter(limit: Spending(seconds: 100, calls: 10, tokens: 10_000)) { 0 }
+        let log = Log()
+        let transport = MeteredTransport(Fixed(body: body), meter: meter) { log.lines.withLock { $0.append("no usage") } }
+        _ = try await transport.exchange("chat/completions", body: Data("{}".utf8), head: RequestHeaders(), within: .seconds(9))
+        #expect(meter.spent == Spending(calls: calls) && log.lines.withLock { $0.isEmpty })
+    }
+
+    private static func read(_ events: [String], isOfResponses: Bool = false) -> (isComplete: Bool, passed: Int) {
+        let stream = EventStream(isOfResponses: isOfResponses) { _ in }
+        stream.add(Data(events.map { "data: " + $0 }.joined(separator: "\n\n").utf8))
+        stream.finish()
+        return (stream.isComplete, stream.count)
+    }
+
+    @Test("a chat's stream is whole only with its last event, or a finish reason for each choice")
+    func chatStreams() {
+        func chunk(_ index: Int, _ reason: String = "null") -> String {
+            #"{"choices": [{"index": \#(index), "delta": {"content": "a"}, "finish_reason": \#(reason)}]}"#
+        }
+        let stop = #""stop""#
+        let usage = #"{"choices": [], "usage": {"prompt_tokens": 5, "completion_tokens": 2}}"#
+        let whole = [[chunk(0), "[DONE]"], [chunk(0), chunk(0, stop), usage], [chunk(0, stop), chunk(1, stop), chunk(0)]]
+        let broken = [[chunk(0)], [chunk(0, #""""#)], [chunk(0), usage], [chunk(1), chunk(0, stop)], [chunk(0), #"{"choices": [{"fin"#]]
+        #expect(whole.allSatisfy { Self.read($0).isComplete } && !broken.contains { Self.read($0).isComplete })
+    }
+
+    @Test("a response's stream is whole only with its last event, before which no [DONE] is passed on")
+    func responseStreams() {
+        let delta = #"{"type": "response.output_text.delta", "delta": "response.completed"}"#
+        #expect(Self.read([delta, "[DONE]"], isOfResponses: true) == (false, 1))
+        #expect(Self.read([delta, #"{"type": "response.output_item.done"}"#], isOfResponses: true) == (false, 2))
+        #expect(Self.read([delta, #"{"type": "response.incomplete"}"#, "[DONE]"], isOfResponses: true) == (true, 3))
+    }
+}
