@@ -93,6 +93,7 @@ struct LogTests {
         let responses = [
             #"{"error": {"message": "busy"}}"#, Self.completion(0, finish: "length"), Self.completion(0, finish: "RECITATION"),
             #""redacted-by-litellm""#, #"{"model": "e", "data": [], "usage": {}}"#,
+            #""co... (litellm_truncated skipped 9 chars.) ...ld""#, #"{"role": "assistant", "content": ""}"#,
         ]
         let flawed = responses.enumerated().map { Self.pair(900 + $0, response: $1) }
         let prepared = try await Scratch().job("log.jsonl", flawed + Self.lines(in: "pairs") + [#"{"request": {"mess"#])
@@ -138,9 +139,9 @@ struct LogTests {
         let lines = (300..<400).map { Self.pair($0, system: "Translate it into French.") } + main
         let first = try await scratch.job("log.jsonl", lines)
         #expect(first.job.rows.count == Self.count && first.notes.contains { $0.hasPrefix("the log has 2 jobs (1: 200 calls") })
-        let tomorrow = ConversationTurn(.system, "You sort mail. Name the weather.\nUse one word.\nToday is 2026-05-30.")
-        let request = AskedConversation([tomorrow, ConversationTurn(.user, "Mail: <m>hail</m>\nWeather:")])
-        #expect(first.job.header.question(in: request, instruction: "")?.transcript == "Today is 2026-05-30.\n\nhail")
+        let tomorrow = ConversationTurn(.system, "You sort mail. Name the weather.\nUse one word.\nToday is 2026-05-30.\nFact number 77.")
+        let request = Inquiry(AskedConversation([tomorrow, ConversationTurn(.user, "Mail: <m>hail</m>\nWeather:")]))
+        #expect(first.job.header.question(in: request, instruction: "")?.transcript == "Today is 2026-05-30.\nFact number 77.\n\nhail")
         let second = try await scratch.job("log.jsonl", lines) { $0.job = 2 }
         #expect(second.job.rows.count == 100 && second.job.header.question(in: request, instruction: "") == nil)
         #expect(await refusal { _ = try await scratch.job("log.jsonl", lines) { $0.job = 3 } }.contains("has 2 jobs"))
@@ -149,8 +150,8 @@ struct LogTests {
     @Test("instructions in the users' messages tell jobs apart, and greetings do not")
     func openings() {
         func sizes(_ openings: [String]) -> [Int] {
-            LoggedJobs.groups(of: (0..<90).map { AskedConversation([ConversationTurn(.user, openings[$0 % 3] + "text \($0)")]) }).map(
-                \.count)
+            let requests = (0..<90).map { AskedConversation([ConversationTurn(.user, openings[$0 % 3] + "text \($0)")]) }
+            return LoggedJobs.groups(of: requests, formats: requests.map { _ in .text }).map(\.count)
         }
         #expect(sizes(["Classify: ", "Classify: ", "Summarise: "]) == [60, 30])
         #expect(sizes(["Dear Customer Support Team,\n", "Subject: ", ""]) == [90])
@@ -170,6 +171,7 @@ struct LogTests {
         #expect(message.contains("only the requests of a batch"))
         let prepared = try await scratch.job("out.jsonl", Array(lines.suffix(Self.count))) { $0.file = scratch.folder.path }
         #expect(prepared.job.rows.count == Self.count)
+        #expect(try await CheckRequest(task: TaskRequest(scratch.folder.path)).run().problems == Self.count)
     }
 
     @Test("a server's journal is a log")
@@ -228,6 +230,31 @@ struct LogTests {
         request.sure = 0.99
         let lacking = try await request.run(in: store, environment: environment)
         #expect(lacking.sure?.isCertified == false && (259...400).contains(lacking.sure?.rowsLacking ?? 0))
+    }
+
+    @Test("a smaller share of the risk needs more evidence")
+    func sharedRisk() async throws {
+        let scratch = try Scratch()
+        var request = ImprovementRequest(file: try scratch.write("log.jsonl", Self.lines(in: "pairs")), seconds: 600)
+        request.by = .encoder
+        request.embeddings = "words"
+        request.sure = 0.9
+        // Forty right answers have the chance 0.015 at an accuracy of 90 %.
+        request.sureRisk = 0.01
+        let result = try await request.run(in: try scratch.store(), environment: NoteLog().environment())
+        #expect(result.sure?.isCertified == false && result.sure?.passed.right == 40)
+    }
+
+    @Test("an encoder that is named as the model is referred to --embeddings", arguments: ["bert", "roberta", "modernbert"])
+    func encoderAsModel(type: String) async throws {
+        let scratch = try Scratch()
+        let store = try scratch.store()
+        try FileManager.default.createDirectory(atPath: scratch.path("model"), withIntermediateDirectories: true)
+        for name in ["config.json", "tokenizer.json", "model.safetensors"] {
+            try scratch.write("model/" + name, [#"{"model_type": "\#(type)"}"#])
+        }
+        let request = ImprovementRequest(file: try scratch.signs(), seconds: 600, model: scratch.path("model"))
+        #expect(await refusal { _ = try await request.run(in: store) }.contains("--embeddings"))
     }
 
     @Test("--sure takes a share in any usual spelling, and refuses jobs whose answers are not right or wrong")

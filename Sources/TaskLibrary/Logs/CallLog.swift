@@ -17,6 +17,8 @@ struct CallLog {
         let line: Int
         let time: Double?
         var call: LoggedCall
+        /// Whether a library may have masked a part of its dialogue.
+        let hasMask: Bool
     }
 
     /// The rows, numbered by their lines unless a line has several calls.
@@ -43,7 +45,7 @@ struct CallLog {
         let name = written.name
         var notes: [String] = []
         let found = rows.map { (line: $0.source.number, records: LogRecord.all(in: $0.fields.members)) }
-        var records = found.flatMap { row in row.records.map { (line: row.line, record: $0) } }
+        var records = LogRecord.joiningEvents(found.flatMap { row in row.records.map { (line: row.line, record: $0) } })
         let isNumbered = found.contains { $0.records.count > 1 }
         for index in records.indices where isNumbered { records[index].line = index + 1 }
         let unit = isNumbered ? .row : written.unit
@@ -51,18 +53,35 @@ struct CallLog {
         var entries: [Entry] = []
         var flaws: [LoggedCall.Flaw: [Int]] = [:]
         for (line, record) in try Self.joiningBatches(records, in: name) {
-            do { entries.append(Entry(line: line, time: record.time, call: try LoggedCall(record))) } catch {
+            do throws(LoggedCall.Flaw) {
+                let call = try LoggedCall(record)
+                let hasMask = !record.isVerbatim && call.conversation.dialogueTurns.contains { LogMarks.hasMask($0.text) }
+                entries.append(Entry(line: line, time: record.time, call: call, hasMask: hasMask))
+            } catch {
                 flaws[error, default: []].append(line)
             }
         }
-        let omissions: [String] = LoggedCall.Flaw.allCases.compactMap { flaw in
-            flaws[flaw].map { "\($0.count) \(flaw.rawValue) (first \(unit.place($0[0], in: name)))" }
+        // A mask that nearly all requests have may be a part of their instruction.
+        if case let masked = entries.filter(\.hasMask), masked.count >= max(1, RequestTemplate.usualCount(among: entries.count)) {
+            notes.append("nearly all requests have a mask such as [REDACTED]; if the logged model did not read it, log unmasked texts")
+        } else {
+            for entry in entries where entry.hasMask { flaws[.redacted, default: []].append(entry.line) }
+            entries.removeAll(where: \.hasMask)
         }
+        let omissions: [String] = LoggedCall.Flaw.allCases.compactMap { flaw in
+            flaws[flaw].map { "\($0.count) \(flaw.rawValue) (first \(unit.place($0.min() ?? 0, in: name)))" }
+        }
+        let commonest = LoggedCall.Flaw.allCases.max { flaws[$0, default: []].count < flaws[$1, default: []].count }
         guard !entries.isEmpty else {
-            throw JobError("\(name): no logged call can be learned: \(omissions.joined(separator: ", ")); log the content of messages too")
+            let remedy = commonest?.remedy ?? "name a log of calls that were answered with text or tool calls"
+            throw JobError("\(name): no logged call can be learned: \(omissions.joined(separator: ", ")); \(remedy)")
         }
         notes.append("\(name) is a log of \(counted(entries.count, "answered call"))")
-        if !omissions.isEmpty { notes.append("calls that are left out: \(omissions.joined(separator: ", "))") }
+        if !omissions.isEmpty {
+            notes.append(
+                "calls that are left out, and that no figure or promise covers: \(omissions.joined(separator: ", "))"
+                    + (commonest?.remedy.map { "; " + $0 } ?? ""))
+        }
 
         if case let others = found.filter(\.records.isEmpty), let first = others.first {
             notes.append(
@@ -70,8 +89,15 @@ struct CallLog {
         }
 
         if choice.template == nil { entries = try Self.job(choice.job, among: entries, in: name, notes: &notes) }
-        template = choice.template ?? RequestTemplate(of: entries.map(\.call.conversation), isRemoved: choice.removesTemplate)
+        template = choice.template ?? Self.template(of: entries.map(\.call), isRemoved: choice.removesTemplate, notes: &notes)
         entries = try Self.fillings(of: template, in: entries, of: name, notes: &notes)
+        if let known = template.objectLabels {
+            let all = known + ModelAnswers(entries.map(\.call.reply)).spellings
+            let spellings = Dictionary(all.map { (ModelAnswers.value(of: $0), $0) }) { first, _ in first }
+            for (index, entry) in entries.enumerated() {
+                entries[index].call.reply = spellings[ModelAnswers.value(of: entry.call.reply)] ?? entry.call.reply
+            }
+        }
         file = RowFile(written, converted: entries.map { ($0.line, $0.call.row) }, unit: unit)
         let hasTimes = entries.allSatisfy { $0.time != nil }
         chronology = entries.sorted { hasTimes ? ($0.time ?? 0, $0.line) < ($1.time ?? 0, $1.line) : $0.line < $1.line }.map(\.line)
@@ -105,10 +131,14 @@ struct CallLog {
 
     /// The calls of one job, with a note on the others.
     private static func job(_ place: Int?, among entries: [Entry], in name: String, notes: inout [String]) throws(JobError) -> [Entry] {
-        let groups = LoggedJobs.groups(of: entries.map(\.call.conversation))
+        let groups = LoggedJobs.groups(of: entries.map(\.call.conversation), formats: entries.map(\.call.format))
+        // Jobs that differ only in their schema have the same opening.
+        let showsAnswers = Set(groups.map { entries[$0[0]].call.format }).count > 1
         let listed: [String] = groups.prefix(listedJobs).enumerated().map { index, group in
             let opening = entries[group[0]].call.conversation.transcript.collapsingSpace.prefix(60)
+            let answer = String(entries[group[0]].call.reply.collapsingSpace.prefix(40))
             return "\(index + 1): \(counted(group.count, "call")) such as '\(String(opening).shown)…'"
+                + (showsAnswers ? " with the answer '\(answer.shown)'" : "")
         }
         let chosen = place ?? 1
         guard 1...groups.count ~= chosen else {
@@ -123,13 +153,36 @@ struct CallLog {
         return groups[chosen - 1].map { entries[$0] }
     }
 
+    /// The template of a job's calls, with notes on the changes to a request that the log cannot show.
+    private static func template(of calls: [LoggedCall], isRemoved: Bool, notes: inout [String]) -> RequestTemplate {
+        let answers = ModelAnswers(calls.map(\.reply))
+        let areObjects = answers.areObjects
+        var template = RequestTemplate(
+            of: calls.map(\.conversation), formats: calls.map(\.format), answersInJSON: areObjects, isRemoved: isRemoved)
+        if answers.areObjectLabels { template.objectLabels = answers.spellings }
+        if areObjects && calls[0].format == .unknown {
+            notes.append("the log does not record response formats, so a server cannot notice a changed schema; improve again after one")
+        }
+        if template.hasOpenSystem {
+            notes.append(
+                "many system messages have text of their own, so a server cannot notice an instruction within that text; improve again "
+                    + "after you add one")
+        }
+        if calls[0].conversation.tools == nil, calls.contains(where: { !ToolCall.split($0.reply).calls.isEmpty }) {
+            notes.append(
+                "the answers call tools whose definitions the log lacks, so requests that offer those tools count as another job; use a "
+                    + "log that has the definitions")
+        }
+        return template
+    }
+
     /// The calls that have a template, as the model reads them.
     private static func fillings(of template: RequestTemplate, in entries: [Entry], of name: String, notes: inout [String])
         throws(JobError) -> [Entry]
     {
         var filled: [Entry] = []
         for var entry in entries {
-            guard let filling = template.filling(of: entry.call.conversation) else { continue }
+            guard let filling = template.filling(of: entry.call.conversation, format: entry.call.format) else { continue }
             entry.call.conversation = filling
             filled.append(entry)
         }

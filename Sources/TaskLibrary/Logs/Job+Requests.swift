@@ -2,9 +2,14 @@ package import Autodidact
 import Texts
 
 extension JobColumns {
+    /// A log's request as a model reads it that has learned a log; nil if it is of another job, or no whole conversation.
+    func question(in call: LogRecord) -> AskedConversation? {
+        (try? LoggedCall.conversation(in: call)).flatMap { question(inLogged: $0, format: call.format) }
+    }
+
     /// A request as a model reads it that has learned a log; nil if it lacks the log's template.
-    func question(inLogged request: AskedConversation) -> AskedConversation? {
-        guard var question = template?.filling(of: request) else { return nil }
+    fileprivate func question(inLogged request: AskedConversation, format: RequestedFormat) -> AskedConversation? {
+        guard var question = template?.filling(of: request, format: format) else { return nil }
         // The model has the shared system message as its instruction.
         if question.turns[0].speaker == .system && question.turns[0].text.withoutOuterSpace == system { question.turns.removeFirst() }
         return question
@@ -16,8 +21,9 @@ extension Job.Header {
     /// A client's request as the model has learned to read it; nil if it is a request of another job.
     ///
     /// - Parameter instruction: The model's whole system message, which begins with the user's own.
-    package func question(in request: AskedConversation, instruction: String) -> AskedConversation? {
-        if columns.template != nil { return columns.question(inLogged: request) }
+    package func question(in inquiry: Inquiry, instruction: String) -> AskedConversation? {
+        let request = inquiry.conversation
+        if columns.template != nil { return columns.question(inLogged: request, format: RequestedFormat(schema: inquiry.format)) }
         let system = request.turns.filter { $0.speaker == .system }.map(\.text.withoutOuterSpace).joined(separator: "\n\n")
         guard system.isEmpty || (instruction + "\n\n").hasPrefix(system + "\n\n"), request.tools == nil || kind == .toolCalls else {
             return nil
@@ -27,10 +33,15 @@ extension Job.Header {
         return question
     }
 
+    /// Whether an earlier release has learned this job from a log, and takes requests with another instruction or schema for its own.
+    package var admitsOtherInstructions: Bool {
+        columns.template?.admitsOtherInstructions(answersInJSON: kind == .objects || ModelAnswers(labels).areObjects) == true
+    }
+
     /// Whether another model's reply is right if a response is the given answer; false if that response is no answer of this job.
     package func agrees(_ response: String, with reply: String, to question: AskedConversation, by verifier: any RowVerifier) async -> Bool
     {
-        if response.withoutOuterSpace == reply.withoutOuterSpace { return true }
+        if ModelAnswers.value(of: response.withoutOuterSpace) == ModelAnswers.value(of: reply.withoutOuterSpace) { return true }
         var plain = self
         plain.columns = JobColumns(prompt: ["prompt"])
         plain.columns.answer = "answer"

@@ -1,8 +1,14 @@
 import Foundation
 import Texts
 
-/// A call of a model as a log has it, whatever the log's format; a batch file has only one half of it.
+/// A call of a model as a log has it, whatever the log's format; a batch file or an event has only a part of it.
 struct LogRecord {
+    /// The content of one of OpenTelemetry's events for single messages.
+    enum Part {
+        case message(JSONNode)
+        case choice(JSONNode)
+    }
+
     /// The body of the request, as chat completions or responses take it.
     var request: JSONNode?
     /// The body of the response, or only its message or text.
@@ -11,8 +17,19 @@ struct LogRecord {
     var isFailure = false
     /// Seconds since 1970, or any other number that grows with time; nil if the log has none.
     var time: Double?
-    /// The `custom_id` that joins the halves in OpenAI's batch files.
+    /// The id that joins the parts of a call in different rows: the `custom_id` of OpenAI's batch files, or an event's span.
     var batchID: String?
+    /// The id of OpenTelemetry's span.
+    var spanID: String?
+    var part: Part?
+    /// Whether the request would have its response format, if the application had sent one.
+    var statesFormat = true
+    /// Whether the form of the log shows that a text was cut.
+    var isShortened = false
+    /// Whether the application itself has written the record, so that a mask in its text is one that the model read.
+    var isVerbatim = false
+
+    var format: RequestedFormat { RequestedFormat(of: request ?? .null, isWhole: statesFormat) }
 
     /// The calls in a row of a file; none if it is a row of no known log, or is about something else.
     static func all(in members: [String: JSONNode]) -> [LogRecord] {
@@ -25,7 +42,7 @@ struct LogRecord {
         guard let id = row[["custom_id"]]?.anything else { return nil }
         if let body = row[["body"]], isRequest(body) { return LogRecord(request: body, batchID: id) }
         guard row[["request"]] == nil, row[["response", "status_code"]] ?? row[["error", "message"]] != nil else { return nil }
-        return LogRecord(response: row.stated("response") ?? .null, isFailure: row.stated("error") != nil, batchID: id)
+        return LogRecord(response: row.stated("response") ?? .null, isFailure: row.stated("error") != nil, batchID: id, isVerbatim: true)
     }
 
     /// A `StandardLoggingPayload`, or a row of the spend logs.
@@ -34,21 +51,35 @@ struct LogRecord {
         guard let messages = row[["messages"]]?.spelled, isChat == true || row[["response"]]?.spelled[["choices"]] != nil else {
             return nil
         }
-        var request: [String: JSONNode] = ["messages": messages]
-        request["tools"] = row.stated("tools") ?? row[["model_parameters"]]?.spelled[["tools"]]
-        let whole = row[["proxy_server_request"]].flatMap { isRequest($0.spelled) ? $0.spelled : nil }
-        return LogRecord(
-            request: messages.isList ? .object(request) : whole ?? .object(request), response: row.stated("response"),
-            isFailure: row[["status"]] == .string("failure"), time: time(in: row))
+        var record = LogRecord(response: row.stated("response"), isFailure: row[["status"]] == .string("failure"), time: time(in: row))
+        if let whole = row[["proxy_server_request"]]?.spelled, isRequest(whole) {
+            record.request = whole
+            return record
+        }
+        var request: [String: JSONNode] = [:]
+        if case .object(let parameters)? = row[["model_parameters"]]?.spelled { request = parameters } else { record.statesFormat = false }
+        request["messages"] = messages
+        request["tools"] = row.stated("tools") ?? request["tools"]
+        request["instructions"] = request["instructions"] ?? record.response?.spelled[["instructions"]]
+        // LiteLLM may have put the instructions before the messages already.
+        if let first = messages.elements?.first, first[["role"]] == .string("system") {
+            for name in ["instructions", "system"] where request[name] == first[["content"]] { request[name] = nil }
+        }
+        record.request = .object(request)
+        return record
     }
 
     /// An observation of the type `GENERATION`.
     private static func langfuse(_ row: JSONNode) -> LogRecord? {
         guard row[["type"]]?.anything.uppercased() == "GENERATION", row[["traceId"]] ?? row[["trace_id"]] != nil else { return nil }
         let input = row[["input"]]?.spelled ?? .null
-        return LogRecord(
-            request: isRequest(input) ? input : .object(["messages": input]), response: row.stated("output"),
-            isFailure: row[["level"]] == .string("ERROR"), time: time(in: row))
+        var request: [String: JSONNode] = ["messages": input]
+        if case .object(let members) = input, isRequest(input) || members["input"] != nil && members["tools"] != nil { request = members }
+        request["response_format"] = request["response_format"] ?? row[["metadata"]]?.spelled[["response_format"]]
+        var record = LogRecord(
+            request: .object(request), response: row.stated("output"), isFailure: row[["level"]] == .string("ERROR"), time: time(in: row))
+        record.statesFormat = false
+        return record
     }
 
     private static func pair(_ row: JSONNode) -> LogRecord? {
@@ -58,7 +89,7 @@ struct LogRecord {
             }
             return LogRecord(
                 request: request, response: row.stated(answered), isFailure: row.stated("error") != nil || row.hasErrorStatus,
-                time: time(in: row))
+                time: time(in: row), isVerbatim: true)
         }
         return nil
     }
@@ -67,50 +98,14 @@ struct LogRecord {
         body[["messages"]]?.isList == true || body[["input"]] != nil && body[["model"]] != nil
     }
 
-    // MARK: OpenTelemetry
-
-    private static let containers = ["resourceSpans", "scopeSpans", "spans", "resourceLogs", "scopeLogs", "logRecords"]
-
-    /// The calls in a span or an event, or in a batch of them in the JSON encoding of OTLP.
-    private static func spans(in node: JSONNode) -> [LogRecord] {
-        if let inner = containers.lazy.compactMap({ node[[$0]]?.elements }).first { return inner.flatMap(spans) }
-        let attributes = node[["attributes"]].map { $0.isList ? decoded(pairs: $0) : $0.spelled } ?? node
-        func attribute(_ name: String) -> JSONNode? {
-            (attributes.stated("gen_ai." + name) ?? node.stated("attributes.gen_ai." + name))?.spelled
-        }
-        // An agent's span repeats the messages of its calls.
-        guard let input = attribute("input.messages"), attribute("operation.name") != .string("invoke_agent") else { return [] }
-        let system: [JSONNode] = attribute("system_instructions").map { [.object(["role": .string("system"), "parts": $0])] } ?? []
-        var request: [String: JSONNode] = ["messages": .array(system + (input.elements ?? []))]
-        request["tools"] = attribute("tool.definitions")
-        let status = (node[["status", "code"]] ?? node[["status", "status_code"]])?.anything ?? ""
-        let isFailure = status == "2" || status.hasSuffix("ERROR") || attributes.stated("error.type") != nil
-        return [LogRecord(request: .object(request), response: attribute("output.messages"), isFailure: isFailure, time: time(in: node))]
-    }
-
-    /// The object that a list of OTLP's keys and values stands for.
-    private static func decoded(pairs: JSONNode) -> JSONNode {
-        var members: [String: JSONNode] = [:]
-        for pair in pairs.elements ?? [] {
-            if let key = pair[["key"]]?.anything { members[key] = pair[["value"]].map(decoded(value:)) }
-        }
-        return .object(members)
-    }
-
-    private static func decoded(value: JSONNode) -> JSONNode {
-        if let pairs = value[["kvlistValue"]] { return decoded(pairs: pairs[["values"]] ?? .null) }
-        if let list = value[["arrayValue"]] { return .array((list[["values"]]?.elements ?? []).map(decoded(value:))) }
-        if let whole = value[["intValue"]] { return .number(whole.anything) }
-        return value[["stringValue"]] ?? value[["doubleValue"]] ?? value[["boolValue"]] ?? .null
-    }
-
     // MARK: Time
 
     private static let timeNames = [
         "startTime", "start_time", "startTimeUnixNano", "timeUnixNano", "timestamp", "time", "requestedAt", "created_at", "created",
+        "observedTimeUnixNano",
     ]
 
-    private static func time(in row: JSONNode) -> Double? {
+    static func time(in row: JSONNode) -> Double? {
         let written =
             timeNames.lazy.compactMap { row.stated($0) }.first ?? row[["response", "created"]] ?? row[["response", "created_at"]]
         guard let text = written?.anything else { return nil }

@@ -10,42 +10,75 @@ struct LoggedCall {
         case withheld = "refused or filtered"
         case redacted = "without their content"
         case unreadable = "with images, missing turns or an unknown form"
+        case shortened = "shortened by the logging library"
+        case empty = "with an empty answer"
+
+        /// The change to the application or its log that avoids the flaw; nil if there is none.
+        var remedy: String? {
+            switch self {
+            case .cut: "raise the token limit of the requests, so that answers end by themselves"
+            case .redacted:
+                "log the content of messages too, without masks (for OpenTelemetry, set "
+                    + "OTEL_INSTRUMENTATION_GENAI_CAPTURE_MESSAGE_CONTENT, and export events as well as spans)"
+            case .shortened:
+                "log whole texts (LiteLLM's spend logs truncate them at MAX_STRING_LENGTH_PROMPT_IN_DB, and OpenTelemetry at "
+                    + "OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT)"
+            case .empty: "have the model answer with a word such as 'none' instead"
+            case .failed, .withheld, .unreadable: nil
+            }
+        }
     }
 
     var conversation: AskedConversation
+    let format: RequestedFormat
     /// The answer without reasoning, with its tool calls in the tagged form.
-    let reply: String
+    var reply: String
 
     init(_ record: LogRecord) throws(Flaw) {
         if record.isFailure { throw .failed }
         guard let response = record.response else { throw .redacted }
+        if record.isShortened || LogMarks.isCutJSON(response) { throw .shortened }
         let messages = try Self.messages(inResponse: response)
-        conversation = try Self.conversation(in: record.request ?? .null)
+        conversation = try Self.conversation(in: record)
+        format = record.format
         let said: String?
         do { said = try RowConversation.reply(in: messages, field: "response") } catch { throw .unreadable }
-        guard let said, !said.hasPrefix(Self.redaction) else { throw .redacted }
+        guard let said else { throw .empty }
+        try Self.checkMarks(in: said)
+        if LogMarks.isMask(said) { throw .redacted }
         // Open models write their reasoning into the content.
         guard let words = JudgedResponse.said(in: said) else { throw .cut }
         reply = words
     }
 
-    /// The text with which LiteLLM replaces the content of messages.
-    private static let redaction = "redacted-by-litellm"
-
-    /// The conversation in the body of a request.
-    static func conversation(in request: JSONNode) throws(Flaw) -> AskedConversation {
-        // The earlier turns are at the provider.
-        if request.stated("previous_response_id") ?? request.stated("conversation") != nil { throw .unreadable }
+    /// The conversation in a record's request.
+    static func conversation(in record: LogRecord) throws(Flaw) -> AskedConversation {
+        let request = record.request ?? .null
+        // The earlier turns or the stored prompt are at the provider.
+        if request.stated("previous_response_id") ?? request.stated("conversation") ?? request[["prompt", "id"]] != nil {
+            throw .unreadable
+        }
         guard let written = request.stated("messages") ?? request.stated("input"), written != .object([:]) else { throw .redacted }
-        var messages = written.elements?.flatMap(chatMessages) ?? [.object(["role": .string("user"), "content": written])]
+        if record.isShortened || LogMarks.isCutJSON(written) { throw .shortened }
+        let items = written.elements ?? [.object(["role": .string("user"), "content": written])]
+        var messages = items.filter { LoggedMessages.definition(in: $0) == nil }.flatMap(LoggedMessages.chat)
         if let system = request.stated("instructions") ?? request.stated("system") {
             messages.insert(.object(["role": .string("system"), "content": system]), at: 0)
         }
-        let beside: [String: JSONNode] = request.stated("tools").map { ["tools": $0] } ?? [:]
+        let appended = items.compactMap(LoggedMessages.definition)
+        let tools = request.stated("tools") ?? request.stated("functions") ?? (appended.isEmpty ? nil : .array(appended))
+        let beside: [String: JSONNode] = tools.map { ["tools": LoggedMessages.tools($0)] } ?? [:]
         let read: RowConversation
         do { read = try RowConversation(.array(messages), field: "request", in: beside, mayEndInReply: false) } catch { throw .unreadable }
-        if read.question.hasPrefix(redaction) { throw .redacted }
+        let formats = ["response_format", "text", "output_config"].compactMap { request[[$0]]?.text }
+        try checkMarks(in: read.asked.transcript + formats.joined())
+        if read.asked.turns.contains(where: { LogMarks.isMask($0.text) }) { throw .redacted }
         return read.asked
+    }
+
+    private static func checkMarks(in text: String) throws(Flaw) {
+        if LogMarks.isShortened(text) { throw .shortened }
+        if LogMarks.isRedacted(text) { throw .redacted }
     }
 
     /// The assistant's messages in the body of a response, or in as much of it as the log has.
@@ -58,66 +91,45 @@ struct LoggedCall {
         if let choices = body[["choices"]]?.elements {
             guard let choice = choices.first, let message = choice[["message"]] else { throw .failed }
             try check(ending: choice[["finish_reason"]], of: message)
-            return [message]
+            return LoggedMessages.chat(message)
         }
         if let items = body[["output"]]?.elements, body[["object"]] == .string("response") {
             try check(ending: body[["incomplete_details", "reason"]] ?? body[["status"]], of: body)
-            return items.flatMap(chatMessages)
+            return try messages(among: items)
         }
         let items = body.elements ?? [body]
-        guard let first = items.first, first[["role"]] != nil || itemTypes.contains(first[["type"]]?.anything ?? "") else {
+        guard let first = items.first, isOfModel(first) else {
             let isOtherBody = body[["model"]] != nil && (body[["usage"]] ?? body[["results"]]) != nil || body[["candidates"]] != nil
-            if isOtherBody || written.anything.hasPrefix("data: {") { throw .unreadable }
+            let isStream = ["data: {", "event: "].contains(where: written.anything.hasPrefix)
+            if isOtherBody || isStream || items.first?[["choices"]] != nil { throw .unreadable }
             // The log has only the answer, which may itself be JSON.
             return [.object(["role": .string("assistant"), "content": .string(written.anything)])]
         }
-        try check(ending: first[["finish_reason"]] ?? first[["stop_reason"]], of: first)
-        // OpenTelemetry has a message for each choice.
-        return (first[["parts"]] == nil ? items : [first]).flatMap(chatMessages)
+        // Items of a response have a type, and make one answer; messages without one are several choices.
+        return try messages(among: first[["type"]] == nil ? [first] : items)
+    }
+
+    private static func messages(among items: [JSONNode]) throws(Flaw) -> [JSONNode] {
+        for item in items {
+            try check(ending: item.stated("finish_reason") ?? item.stated("stop_reason") ?? item.stated("status"), of: item)
+        }
+        return items.flatMap(LoggedMessages.chat)
+    }
+
+    /// Whether a value is a model's message or item, and not an answer such as `{"role": "admin"}`.
+    private static func isOfModel(_ item: JSONNode) -> Bool {
+        guard let role = item[["role"]] else { return LoggedMessages.itemTypes.contains(item[["type"]]?.anything ?? "") }
+        return RowConversation.speaker(of: role.anything) == .assistant
+            || ["content", "parts", "tool_calls"].contains { item[[$0]] != nil }
     }
 
     private static func check(ending: JSONNode?, of message: JSONNode) throws(Flaw) {
         let word = ending?.anything.lowercased()
-        if word == "incomplete" || FinishReason(word) == .length { throw .cut }
-        if ["error", "failed", "cancelled"].contains(word) { throw .failed }
-        if FinishReason(word) == .withheld || message.stated("refusal") != nil { throw .withheld }
-    }
-
-    /// The items of the route `responses` that are no messages.
-    private static let itemTypes = ["function_call", "function_call_output", "reasoning"]
-
-    /// A message with OpenTelemetry's `parts`, or an item of `responses`, as messages of a chat; any other as it is.
-    private static func chatMessages(_ item: JSONNode) -> [JSONNode] {
-        func call(_ part: JSONNode) -> JSONNode {
-            let arguments = JSONNode.string(part.stated("arguments")?.anything ?? "{}")
-            return .object(["type": .string("function"), "function": .object(["name": part[["name"]] ?? .null, "arguments": arguments])])
-        }
-        func result(_ value: JSONNode?) -> JSONNode { .object(["role": .string("tool"), "content": .string(value?.anything ?? "")]) }
-        switch item[["type"]]?.anything {
-        case "reasoning": return []
-        case "function_call": return [.object(["role": .string("assistant"), "content": .string(""), "tool_calls": .array([call(item)])])]
-        case "function_call_output": return [result(item[["output"]])]
-        default: break
-        }
-        guard let written = item[["parts"]] else { return [item] }
-        let parts = written.elements ?? [.object(["type": .string("text"), "content": written])]
-        var content: [JSONNode] = []
-        var calls: [JSONNode] = []
-        var results: [JSONNode] = []
-        for part in parts {
-            switch part[["type"]]?.anything {
-            case "text": content.append(.object(["type": .string("text"), "text": part[["content"]] ?? .null]))
-            case "tool_call": calls.append(call(part))
-            case "tool_call_response": results.append(result(part[["response"]] ?? part[["result"]]))
-            case "reasoning": break
-            // The reader of conversations refuses a part that is no text.
-            default: content.append(part)
-            }
-        }
-        if content.isEmpty && calls.isEmpty { return results }
-        var message: [String: JSONNode] = ["role": item[["role"]] ?? .null, "content": content.isEmpty ? .string("") : .array(content)]
-        if !calls.isEmpty { message["tool_calls"] = .array(calls) }
-        return results + [.object(message)]
+        if ["incomplete", "pause_turn", "model_context_window_exceeded"].contains(word) || FinishReason(word) == .length { throw .cut }
+        if ["error", "failed", "cancelled", "queued"].contains(word) { throw .failed }
+        let hasRefusal = message[["content"]]?.elements?.contains { $0[["type"]] == .string("refusal") } == true
+        let refusal = message.stated("refusal") ?? message[["additional_kwargs"]]?.stated("refusal")
+        if FinishReason(word) == .withheld || refusal != nil || hasRefusal { throw .withheld }
     }
 
     /// The call as a row of a chat file.

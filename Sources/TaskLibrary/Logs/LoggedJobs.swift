@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// Tells the jobs in one log apart by their tools, their system messages, and the openings of their users' messages.
+/// Tells the jobs in one log apart by their tools, their response formats, their system messages, and the openings of their users' messages.
 enum LoggedJobs {
     /// The share of their words that the system messages of one job have in common, as its versions do.
     private static let leastOverlap = 0.6
@@ -12,14 +12,24 @@ enum LoggedJobs {
     private static let mailHeaders: Set = ["Subject:", "From:", "To:", "Date:", "Re:", "Fwd:"]
 
     /// The indices of each job's requests, the largest job first.
-    static func groups(of requests: [AskedConversation]) -> [[Int]] {
+    ///
+    /// - Parameter formats: The format of each request; the rare ones count as one job, whose schema varies.
+    static func groups(of requests: [AskedConversation], formats: [RequestedFormat]) -> [[Int]] {
+        struct Key: Hashable {
+            let system: Int
+            let tools: [String]
+            let format: RequestedFormat?
+        }
         let systems = systemClusters(of: requests)
-        let coarse = Dictionary(grouping: requests.indices) { ["\(systems[$0])"] + requests[$0].toolNames }.values
-        return coarse.flatMap { byOpening($0, in: requests) }.sorted { ($1.count, $0[0]) < ($0.count, $1[0]) }
+        let frequent = formats.tally.filter { $0.value >= fewestSharing(among: requests.count) || $0.key == .unknown }
+        let coarse = Dictionary(grouping: requests.indices) {
+            Key(system: systems[$0], tools: requests[$0].toolNames, format: frequent[formats[$0]] == nil ? nil : formats[$0])
+        }
+        return coarse.values.flatMap { byOpening($0, in: requests) }.sorted { ($1.count, $0[0]) < ($0.count, $1[0]) }
     }
 
     /// The fewest of so many requests that share a text if it belongs to a template.
-    private static func fewestSharing(among count: Int) -> Int { max(5, count / 100) }
+    static func fewestSharing(among count: Int) -> Int { max(5, count / 100) }
 
     /// A number for each request that is equal for similar system messages.
     ///

@@ -16,6 +16,36 @@ package struct ModelAnswers {
         return counts.count > 1 && counts.count <= AnswerSurvey.mostLabels && areShort && recur && !areDates
     }
 
+    /// Whether they are labels within JSON, such as `{"category": "billing"}`: short objects of which nine in ten recur.
+    ///
+    /// The commonest does not count, since a job that extracts may mostly find nothing.
+    package var areObjectLabels: Bool {
+        guard areObjects else { return false }
+        let counts = texts.map(Self.value).tally
+        let others = texts.count - (counts.values.max() ?? 0)
+        let hasAmounts = counts.count > 50 && 2 * counts.keys.count { $0.contains(/":"?-?\$?\d/) } > counts.count
+        return counts.count > 1 && counts.count <= AnswerSurvey.mostLabels && 10 * counts.values.count { $0 == 1 } <= others
+            && counts.allSatisfy { $0.value == 1 || $0.key.count <= 120 } && !hasAmounts
+    }
+
+    /// Whether nine in ten are JSON objects.
+    var areObjects: Bool { 10 * texts.count { Self.value(of: $0).hasPrefix("{") } > 9 * texts.count }
+
+    /// The commonest spelling of each value, sorted.
+    var spellings: [String] {
+        Dictionary(grouping: texts.tally) { Self.value(of: $0.key) }.values
+            .compactMap { $0.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key }.sorted()
+    }
+
+    /// The text that all spellings of a JSON object share, also within a code fence; any other answer as it is.
+    package static func value(of answer: String) -> String {
+        var text = answer.withoutOuterSpace
+        if text.hasPrefix("```"), text.hasSuffix("```") {
+            text = String(text.dropFirst(3).dropLast(3).trimmingPrefix("json")).withoutOuterSpace
+        }
+        return text.hasPrefix("{") ? (try? JSONNode.read(text, keepsNumbers: true))?.text ?? answer : answer
+    }
+
     /// Whether they are many different dates or times, which recur, but come from no fixed set.
     private var areDates: Bool {
         let different = Set(texts)
@@ -28,7 +58,7 @@ package struct ModelAnswers {
     /// - Parameter isLog: Whether an application has read the answers, so that `$1,200.00` must not become `1200`.
     func kind(recognisedAs recognised: JobKind, isLog: Bool) -> JobKind {
         switch recognised {
-        case .shortAnswers where areLabels: .labels
+        case .shortAnswers where areLabels, .objects where isLog && areObjectLabels: .labels
         case .labels where areDates, .shortAnswers where areDates: .exact
         case .numbers where isLog && !areWorked, .math where isLog && !areWorked: .exact
         default: recognised
@@ -51,7 +81,7 @@ package struct ModelAnswers {
 extension Job.Header {
     /// A response with the null members that a model does not learn, and that the log's answers state.
     package func restoringNulls(in response: String) -> String {
-        guard let nullMembers, var object = JSONObjectText(response) else { return response }
+        guard kind != .labels, let nullMembers, var object = JSONObjectText(response) else { return response }
         for name in nullMembers where object[name] == nil { object[name] = "null" }
         return object.text
     }
