@@ -5,6 +5,7 @@ import Learning
 import Reports
 import RunStore
 import Serving
+import TestSupport
 import Testing
 import Texts
 
@@ -69,6 +70,35 @@ struct FallbackTests {
                 }
                 for _ in 0..<10 { #expect(try await Self.ask(server, "Mail: snow on day") == "fallback: warm") }
                 #expect(try await server.exchange("GET /metrics", "").contains("promise_holds 0"))
+            }
+        }
+    }
+
+    @Test("no sure request fails while the API does, also if it is down at the start")
+    func outage() async throws {
+        try await Upstream.serving { upstream, model in
+            try await Self.improve(in: upstream, sure: 0.9)
+            upstream.reply((503, #"{"error": {"message": "The engine is overloaded"}}"#))
+            try await upstream.serve("last", { $0.fallback = model }) { server in
+                #expect(try await Self.ask(server, "Mail: snow on day") == "local: cold")
+                let unsure = "Mail: please cancel my order"
+                #expect(try await server.exchange(Self.chat, server.chat(unsure, system: Self.system)).contains("upstream_unreachable"))
+                upstream.reply(nil)
+                _ = try await eventually { upstream.log.contains("the fallback is up, and") ? true : nil }
+                #expect(try await Self.ask(server, unsure) == "fallback: warm")
+                let failures = [
+                    (500, "{}"), (429, "{}"), (401, "{}"), (200, "<html>"), (200, #"{"error": {"message": "x", "code": 502}}"#),
+                ]
+                for (index, failure) in failures.enumerated() {
+                    upstream.reply(failure)
+                    let asked = upstream.requests.count
+                    let body = server.chat("Mail: snow on day", system: Self.system, index % 2 == 0 ? "" : #", "stream": true"#)
+                    while upstream.requests.count == asked {
+                        let response = try await server.exchange(Self.chat, body)
+                        try #require(response.hasPrefix("HTTP/1.1 200") && response.contains("cold"), "\(response)")
+                    }
+                }
+                #expect(try await server.exchange("GET /metrics", "").contains(#"{route="audit"} 0"#))
             }
         }
     }

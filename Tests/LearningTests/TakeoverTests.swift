@@ -24,10 +24,13 @@ struct TakeoverTests {
     private static func mail(_ index: Int) -> String { "Mail: \(index % 2 == 0 ? "snow" : "heat") on day \(index)" }
 
     /// The author of the answer to a question, its text and its id.
-    private static func ask(_ server: RunningServer, _ question: String, system: String = system, user: String = "") async throws -> (
-        said: String, id: String
-    ) {
-        let data = try await server.send("POST /v1/chat/completions", server.chat(question, system: system, #", "user": "\#(user)""#))
+    private static func ask(_ server: RunningServer, _ question: String, system: String = system, user: String = "", more: String = "")
+        async throws -> (
+            said: String, id: String
+        )
+    {
+        let data = try await server.send(
+            "POST /v1/chat/completions", server.chat(question, system: system, #", "user": "\#(user)""# + more))
         let reply = try JSONDecoder().decode(ChatReply.self, from: data)
         let author = try JSONDecoder().decode(Author.self, from: data).name
         return ("\(author): \(reply.text)", reply.id)
@@ -43,13 +46,13 @@ struct TakeoverTests {
     }
 
     /// Sends new mails until one on snow gets this answer; returns the number of the next mail.
-    private static func send(to server: RunningServer, from first: Int, until wanted: String) async throws -> Int {
+    private static func send(to server: RunningServer, from first: Int, until wanted: String, more: String = "") async throws -> Int {
         var next = first
         _ = try await eventually { () -> Bool? in
             // A round is not hurried by further requests.
             if try await server.report().activity.hasPrefix("learns") { return nil }
             var said: [String] = []
-            for index in next..<next + 20 { said.append(try await ask(server, mail(index)).said) }
+            for index in next..<next + 20 { said.append(try await ask(server, mail(index), more: more).said) }
             next += 20
             return stride(from: 0, to: 20, by: 2).contains { said[$0] == wanted } ? true : nil
         }
@@ -90,6 +93,22 @@ struct TakeoverTests {
 
                 while try await server.report().canRollBack { _ = try await server.send("POST /v1/learning/rollback", "") }
                 for index in 10..<20 { #expect(try await Self.ask(server, Self.mail(2 * index)).said == "fallback: cold") }
+            }
+        }
+    }
+
+    @Test("a round learns labels within JSON, and leaves requests with another schema to the API")
+    func structured() async throws {
+        try await Upstream.serving { upstream, model in
+            try await upstream.serve(model, Self.takingOver(model)) { server in
+                func format(_ values: String) -> String {
+                    let schema = #"{"type": "object", "properties": {"weather": {"enum": [\#(values)]}}}"#
+                    return #", "response_format": {"type": "json_schema", "json_schema": {"name": "Weather", "schema": \#(schema)}}"#
+                }
+                _ = try await Self.send(to: server, from: 0, until: #"local: {"weather":"cold"}"#, more: format(#""cold", "warm""#))
+                for more in ["", format(#""cold", "warm", "mild""#)] {
+                    for index in 0..<10 { #expect(try await Self.ask(server, Self.mail(index), more: more).said.hasPrefix("fallback")) }
+                }
             }
         }
     }

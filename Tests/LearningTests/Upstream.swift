@@ -96,6 +96,11 @@ final class Upstream: Sendable {
         if messages.last?.text.hasSuffix("(think long)") == true, limit < 1_500 {
             return Self.completion(#""content": "<think>Well""#, finish: "length")
         }
+        if let mail = messages.last?.text, mail.hasPrefix("Mail: "), fields["response_format"] != nil {
+            // Providers do not keep to one spacing.
+            let space = mail.hasSuffix("7") ? " " : ""
+            return Self.completion(#""content": "{\"weather\":\#(space)\"\#(weather(in: mail))\"}""#)
+        }
         if let mail = messages.last?.text, mail.hasPrefix("Mail: ") { return Self.completion(#""content": "\#(weather(in: mail))""#) }
         if messages.first?.text.hasPrefix("You improve") == true { return Self.completion(#""content": "\#(Self.written)""#) }
         let isAdmitted = parcels.withLock { parcels in

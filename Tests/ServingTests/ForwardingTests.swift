@@ -32,6 +32,31 @@ struct ForwardingTests {
         )] { [] }
     }
 
+    /// An API whose stream breaks off after its first event.
+    private struct BreakingAPI: UpstreamCalls {
+        struct Failure: UpstreamError {
+            let status = 502
+            let code = "upstream_invalid"
+            let description = "the stream broke off"
+            var retryAfter: Int? { nil }
+        }
+
+        var policy: any Policy { preconditionFailure("no solver is used") }
+        var usage: TokenUsage { (0, 0, 0, 0) }
+
+        func hasRoute(forResponses: Bool) -> Bool { true }
+
+        func forward(_ request: JSONObjectText, forResponses: Bool, receive: @escaping @Sendable (String) -> Void) throws -> JSONObjectText?
+        {
+            receive(#"data: {"choices": [{"index": 0, "delta": {"content": "Hel"}}]}"#)
+            throw Failure()
+        }
+
+        func choices(continuing conversation: AskedConversation, count: Int, members: JSONObjectText) -> [(
+            text: String, stopReason: StopReason
+        )] { [] }
+    }
+
     private final class Log: Sendable {
         let lines = Mutex<[String]>([])
     }
@@ -57,6 +82,34 @@ struct ForwardingTests {
         let lines = log.lines.withLock { $0 }
         try #require(lines.count == 4)
         #expect(lines[0].contains(#""Hel""#) && lines[2...] == ["recorded Hello", "data: [DONE]\n\n"])
+    }
+
+    @Test("an audit's stream that breaks off fails before the client has any of it")
+    func heldStream() async throws {
+        let request = try #require(JSONObjectText(#"{"stream": true}"#))
+        var forwarding = Forwarding(calls: BreakingAPI(), request: request, answer: try answer())
+        forwarding.holdsStream = true
+        let head = HTTPRequest(method: .post, scheme: "http", authority: "localhost", path: "/")
+        var status = 200
+        do { _ = try await forwarding.response(to: head) } catch { status = error.status.code }
+        #expect(status == 502)
+    }
+
+    @Test("a sure request does not wait for an audit that hangs, and the audit goes on")
+    func slowAudit() async {
+        let cascade = Cascade(auditPatience: .zero) { _ in }
+        let (released, release) = AsyncStream.makeStream(of: Void.self)
+        let (endings, ending) = AsyncStream.makeStream(of: Bool.self)
+        let answer = await cascade.audit(at: 0) { () async -> String in
+            for await _ in released { break }
+            ending.yield(Task.isCancelled)
+            return "late"
+        }
+        #expect(answer == nil && cascade.report.local == 1)
+        release.yield()
+        var iterator = endings.makeAsyncIterator()
+        let wasCancelled = await iterator.next()
+        #expect(wasCancelled == false)
     }
 
     @Test("streamed calls are joined from their pieces, and kept apart even if they share an index")

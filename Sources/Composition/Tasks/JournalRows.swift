@@ -13,7 +13,7 @@ package enum JournalRows {
         let folder = url.deletingLastPathComponent()
         guard url.lastPathComponent == UseStore.fileName, UseStore.isThere(in: folder) else { return nil }
         let lines = try UseStore(folder: folder).unrefutedAnswers().filter(isLearned).map {
-            line(asking: $0.inquiry.conversation, answer: $0.responses[0], time: $0.time)
+            line(asking: $0.inquiry, answer: $0.responses[0], time: $0.time)
         }
         guard !lines.isEmpty else { throw BadInput("\(path) has no answers yet; serve a model with --learn, and send it requests") }
         return Array(lines.joined(separator: "\n").utf8)
@@ -27,9 +27,13 @@ package enum JournalRows {
     }
 
     /// One call of a log.
-    package static func line(asking conversation: AskedConversation, answer: String, time: Double) -> String {
+    package static func line(asking inquiry: Inquiry, answer: String, time: Double) -> String {
+        let conversation = inquiry.conversation
         var request: [String: JSONNode] = ["messages": .array(ChatMessage.all(of: conversation.turns).map { .object($0.members) })]
         request["tools"] = conversation.tools.map(JSONNode.string)
+        request["response_format"] = inquiry.format.map {
+            .object(["type": .string("json_schema"), "json_schema": .object(["schema": .string($0)])])
+        }
         let row: [String: JSONNode] = [
             "request": .object(request), "response": .object(["role": .string("assistant"), "content": .string(answer)]),
             "timestamp": JSONNode(number: String(time)) ?? .null,

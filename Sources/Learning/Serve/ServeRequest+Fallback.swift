@@ -29,7 +29,9 @@ extension ServeRequest {
         return try await ProgramHost.with(.sandbox, in: environment) { [options] host in
             var given: LocalModel?
             if let result { given = try await LocalModel(named: result, host: host) }
-            return try await endpoint.connected(in: host, waiting: limits.waiting) { [given] connection in
+            let connection = FallbackConnection(to: endpoint, in: host, waiting: limits.waiting)
+            let mayHaveModel = try given != nil || LocalModels.hasServed(in: openStore().folder)
+            return try await connection.during(survivesOutage: mayHaveModel) { [given] in
                 func listen(_ cascade: Cascade, first model: SureModel?, sure: Double?, journal: LiveJournal?) async throws -> Result {
                     var options = options
                     options.cascade = cascade
@@ -47,7 +49,7 @@ extension ServeRequest {
                         running.model, longName: name == nil ? given?.model.card.improvement : nil, fingerprint: nil,
                         created: Int(clock.secondsSince1970()))
                     return try await self.listen(
-                        from: .relay { RelayedCalls(through: connection.relay) }, as: served, running: running, journal: journal,
+                        from: .relay { try connection.calls() }, as: served, running: running, journal: journal,
                         options: options, clock: clock, while: work)
                 }
                 guard let learning else {

@@ -59,7 +59,7 @@ extension PredictorPolicy {
 extension ServerOptions {
     /// Lets clients go on sending the requests that a job's log had.
     mutating func removeTemplate(of job: Job.Header) {
-        if let template = job.columns.template, template.isRemoved { removingTemplate = { template.filling(of: $0) } }
+        if let template = job.columns.template, template.isRemoved { removingTemplate = { template.removed(from: $0) } }
     }
 
     /// Gives chat responses the form of a job's answers.

@@ -53,9 +53,23 @@ struct ServedEndpoint: Sendable {
     /// - Parameter waiting: The requests that may wait for a connection.
     /// - Throws: `BadInput` if the endpoint cannot be used; the errors of `work`.
     func connected<Result>(in host: ProgramHost, waiting: Int, _ work: (Connection) async throws -> Result) async throws -> Result {
-        let policy: OpenAIPolicy, notify = host.environment.notify
+        let connection = try await open(in: host, waiting: waiting)
+        let result: Swift.Result<Result, any Error>
+        do { result = .success(try await work(connection)) } catch { result = .failure(error) }
+        await close(connection.relay, in: host)
+        return try result.get()
+    }
+
+    /// Probes the endpoint, and returns a connection whose relay the caller closes.
+    ///
+    /// - Parameter patienceSeconds: The time for which the probe is repeated, unless the user has set one; nil for the default.
+    func open(in host: ProgramHost, waiting: Int, patienceSeconds: Int? = nil) async throws -> Connection {
+        let policy: OpenAIPolicy
+        let notify = host.environment.notify
+        var probing = settings
+        if let patienceSeconds, settings.patienceSeconds == BackendSettings().patienceSeconds { probing.patienceSeconds = patienceSeconds }
         do {
-            policy = try await host.endpoint(address, key: key, conversation: conversation, settings: settings)
+            policy = try await host.endpoint(address, key: key, conversation: conversation, settings: probing)
         } catch let error where hidingKey(in: errorMessage(for: error)) != errorMessage(for: error) {
             throw BadInput(hidingKey(in: errorMessage(for: error)))
         }
@@ -63,11 +77,11 @@ struct ServedEndpoint: Sendable {
         var pacing = settings.pacing(at: .endpoint, tell: notify)
         // A client that waits is better served by an error than by the minutes of retries that suit a run.
         if settings.patienceSeconds == BackendSettings().patienceSeconds { (pacing.patience, pacing.firstContact) = (.zero, .zero) }
-        let relay = EndpointRelay(to: policy, key: key, pacing: pacing, waiting: waiting)
-        let result: Swift.Result<Result, any Error>
-        do { result = .success(try await work(Connection(policy: policy, relay: relay))) } catch { result = .failure(error) }
-        do { try await relay.close() } catch { notify("note: while closing the connection to \(address.url): \(error)") }
-        return try result.get()
+        return Connection(policy: policy, relay: EndpointRelay(to: policy, key: key, pacing: pacing, waiting: waiting))
+    }
+
+    func close(_ relay: EndpointRelay, in host: ProgramHost) async {
+        do { try await relay.close() } catch { host.environment.notify("note: while closing the connection to \(address.url): \(error)") }
     }
 }
 

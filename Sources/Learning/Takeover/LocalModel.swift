@@ -18,7 +18,7 @@ struct LocalModel: Sendable {
         }
 
         /// A request without the job's constant text; nil if it is of another job.
-        func question(in request: AskedConversation) -> AskedConversation? { job.question(in: request, instruction: instruction) }
+        func question(in request: Inquiry) -> AskedConversation? { job.question(in: request, instruction: instruction) }
     }
 
     let model: SureModel
@@ -40,12 +40,14 @@ struct LocalModel: Sendable {
     }
 
     /// A request as the model reads it; nil if it is of another job.
-    func question(in request: AskedConversation) -> AskedConversation? {
-        (origin == nil ? request : origin?.question(in: request)).flatMap(Scope(model.card).question)
+    func question(in request: Inquiry) -> AskedConversation? {
+        // The origin has checked the response format, which the rounds that continue it do not record.
+        let own: Inquiry? = if let origin { origin.question(in: request).map { Inquiry($0) } } else { request }
+        return own.flatMap(Scope(model.card).question)
     }
 
     /// The response to each request; nil if it is not sure.
-    func sureResponses(to requests: [AskedConversation]) async throws -> [String?] {
+    func sureResponses(to requests: [Inquiry]) async throws -> [String?] {
         let questions = requests.map(question)
         var answers = try await model.answers(to: questions.compactMap(\.self)).makeIterator()
         return questions.map { $0 == nil ? nil : answers.next().flatMap { $0.isSure ? $0.response : nil } }
@@ -65,6 +67,11 @@ struct LocalModel: Sendable {
         }
         if job.isLog != true {
             host.environment.notify("note: the promise is about your own answers and not the fallback's, so no answer is audited")
+        }
+        if (origin?.job ?? job).admitsOtherInstructions {
+            host.environment.notify(
+                "warning: an earlier release made this model, so a request with an added instruction or another schema may count as "
+                    + "sure; improve again on the log without --from, or with --learn roll back until no model is left")
         }
         return Cascade.Model(identifier: identifier, accuracy: model.accuracy, isAudited: job.isLog == true, answers: answers) {
             question(in: $0)

@@ -44,7 +44,7 @@ final class LocalModels: Sendable {
 
     /// - Parameter sure: The promise that the owner asks for; nil for that of the model that is served first.
     init(in store: URL, fallback: String, sure: Double?, waiting: Int, host: ProgramHost) throws {
-        let folder = store.appendingPathComponent(ServedFolders.folderName).appendingPathComponent("fallback")
+        let folder = Self.folder(in: store)
         let history = Self.historyFile(in: folder)
         let record = Self.recordFile(in: folder)
         let first = "none-" + Topic.digest([fallback]).prefix(10)
@@ -55,6 +55,9 @@ final class LocalModels: Sendable {
         self.waiting = waiting
         self.host = host
     }
+
+    /// Whether a server has learned in front of a fallback in this store.
+    static func hasServed(in store: URL) -> Bool { historyFile(in: folder(in: store)).exists }
 
     var current: Current { state.withLock { $0.current } }
     var record: Record { state.withLock { $0.record } }
@@ -140,6 +143,10 @@ final class LocalModels: Sendable {
             state.current = Current(identifier: identifier, model: model)
             cascade.serve(served)
         }
+    }
+
+    private static func folder(in store: URL) -> URL {
+        store.appendingPathComponent(ServedFolders.folderName).appendingPathComponent("fallback")
     }
 
     private static func historyFile(in folder: URL) -> NoteFile<CascadeHistory> { NoteFile(folder.appendingPathComponent("traffic.json")) }

@@ -20,6 +20,8 @@ struct RoundCalls {
         var isSampled = false
         /// Whether a user has called the answer wrong, so that it only tests.
         var isRefuted = false
+        /// As `Inquiry.format`.
+        var format: String?
     }
 
     let training: [Call]
@@ -41,7 +43,8 @@ struct RoundCalls {
     ///   - corrections: Users' answers, which replace those of the calls.
     ///   - since: The time after which calls are new.
     ///   - changedAt: The time at which the traffic last changed, after which a question is new again.
-    init(_ calls: [Call], corrections: [Call], since: Double, changedAt: Double, sure: Double, learning: LearningRequest) {
+    ///   - round: The number of the round in its store, from 1.
+    init(_ calls: [Call], corrections: [Call], since: Double, changedAt: Double, sure: Double, round: Int, learning: LearningRequest) {
         let answers = Dictionary((calls.filter { !$0.isRefuted } + corrections).map { ($0.question, $0.answer) }) { $1 }
         // A question is as old as its first call, so the frequent ones are learned, and the promise is about new ones.
         let recent = calls.filter { $0.time >= changedAt }.uniqued(on: \.question)
@@ -54,7 +57,7 @@ struct RoundCalls {
         }
         let new = all.filter { $0.time > since }
         let count = min(all.count, learning.window)
-        let smallest = Self.smallestTest(for: sure)
+        let smallest = min(Self.smallestTest(for: sure, risk: Self.risk(ofRound: round)), learning.window / 2)
         let size = max(smallest, min(Self.largestTest, count / 4))
         let needed = max(learning.lessonsPerRound, min(min(count, all.count - new.count) / 2, Self.mostNew))
         let test = Array(new.filter(\.isSampled).suffix(size))
@@ -66,18 +69,27 @@ struct RoundCalls {
             .suffix(learning.window)
         // A model keeps its labels as text, and an answer that only one request has may be personal.
         let texts = learned.map(\.answer)
-        let uses = ModelAnswers(texts).areLabels ? texts.tally : [:]
+        let given = ModelAnswers(texts)
+        let uses = given.areLabels || given.areObjectLabels ? texts.map(ModelAnswers.value).tally : [:]
         self.test = test
-        training = learned.filter { uses[$0.answer] != 1 }
+        training = uses.isEmpty ? Array(learned) : learned.filter { uses[ModelAnswers.value(of: $0.answer)] != 1 }
         self.corrections = training.filter { corrected.contains($0.question) }
         missing = (max(0, needed - new.count, 2 * size - count), max(0, (new.count < Self.longestWait ? size : smallest) - test.count))
     }
 
     /// Three times the rows that certify without an error, which leaves room for a few errors, or for unsure rows.
-    static func smallestTest(for sure: Double) -> Int { 3 * LearnThenTest(accuracy: sure).fewestAnswers }
+    static func smallestTest(for sure: Double, risk: Double = LearnThenTest.level) -> Int {
+        3 * LearnThenTest(accuracy: sure, risk: risk).fewestAnswers
+    }
+
+    /// The chance of a false certificate that the k-th round of a store may take, 5 % · 6 / (πk)², so that all together take 5 %.
+    static func risk(ofRound number: Int) -> Double { Gate().level(ofLook: number) }
 
     /// Calls as a log that `improve` reads.
-    static func log(of calls: [Call]) -> String {
-        calls.map { JournalRows.line(asking: $0.question, answer: $0.answer, time: $0.time) + "\n" }.joined()
+    static func log(of calls: [Call], withFormats: Bool) -> String {
+        let lines = calls.map {
+            JournalRows.line(asking: Inquiry($0.question, format: withFormats ? $0.format : nil), answer: $0.answer, time: $0.time)
+        }
+        return lines.map { $0 + "\n" }.joined()
     }
 }

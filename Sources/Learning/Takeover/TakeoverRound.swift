@@ -30,6 +30,10 @@ struct TakeoverRound: Sendable {
         /// The requests that users have corrected, and their answers.
         let corrected: [AskedConversation]
         let corrections: [String]
+        /// The commonest response format of the test.
+        let format: String?
+        /// The round's share of the risk of a false certificate; nil if an earlier release has opened it.
+        let risk: Double?
     }
 
     let round: LearningRound
@@ -59,12 +63,15 @@ struct TakeoverRound: Sendable {
     }
 
     func prepare(_ calls: RoundCalls, sure: Double, origin: LocalModel.Scope?) throws {
-        try SystemDisk().writeAtomically(Data(RoundCalls.log(of: calls.training).utf8), to: training)
-        try SystemDisk().writeAtomically(Data(RoundCalls.log(of: calls.test).utf8), to: test)
+        try SystemDisk().writeAtomically(Data(RoundCalls.log(of: calls.training, withFormats: origin == nil).utf8), to: training)
+        try SystemDisk().writeAtomically(Data(RoundCalls.log(of: calls.test, withFormats: origin == nil).utf8), to: test)
+        let formats = calls.test.map(\.format).tally
+        let commonest = formats.max { ($0.value, $0.key ?? "") < ($1.value, $1.key ?? "") }
         try plan.write(
             Plan(
                 sure: sure, origin: origin, trainingCalls: calls.training.count, tested: calls.test.map(\.request),
-                corrected: calls.corrections.map(\.request), corrections: calls.corrections.map(\.answer)))
+                corrected: calls.corrections.map(\.request), corrections: calls.corrections.map(\.answer), format: commonest.flatMap(\.key),
+                risk: RoundCalls.risk(ofRound: round.number)))
     }
 
     /// Whether it was prepared for this promise.
@@ -109,8 +116,10 @@ struct TakeoverRound: Sendable {
 
         let candidate = try await LocalModel(named: export.path, origin: plan.origin, host: host)
         let served = incumbent()
-        let coverage = try await compare(candidate, with: served, on: plan.tested) { $1 != nil }
-        let heeding = try await compare(candidate, with: served, on: plan.corrected) { $1 == plan.corrections[$0] }
+        let tested = plan.tested.map { Inquiry($0, format: plan.format) }
+        let corrected = plan.corrected.map { Inquiry($0, format: plan.format) }
+        let coverage = try await compare(candidate, with: served, on: tested) { $1 != nil }
+        let heeding = try await compare(candidate, with: served, on: corrected) { $1 == plan.corrections[$0] }
         // Each of the two ways to win gets half of the level, if there are corrections.
         let level = Gate().level(ofLook: 1 + refusals) / (plan.corrected.isEmpty ? 1 : 2)
         let shares = [coverage.new, coverage.old].map { Figures.percent(Double($0) / Double(plan.tested.count)) }
@@ -131,7 +140,7 @@ struct TakeoverRound: Sendable {
     ///
     /// - Parameter succeeds: Judges the sure response to the request of an index, or nil if the model is not sure.
     private func compare(
-        _ candidate: LocalModel, with incumbent: LocalModel?, on requests: [AskedConversation], succeeds: (Int, String?) -> Bool
+        _ candidate: LocalModel, with incumbent: LocalModel?, on requests: [Inquiry], succeeds: (Int, String?) -> Bool
     ) async throws -> (new: Int, old: Int, pBetter: Double, pWorse: Double) {
         let new = try await candidate.sureResponses(to: requests).enumerated().map(succeeds)
         let old = try await incumbent?.sureResponses(to: requests).enumerated().map(succeeds) ?? new.map { _ in false }
@@ -144,6 +153,7 @@ struct TakeoverRound: Sendable {
         var request = ImprovementRequest(file: training.path)
         request.test = test.path
         request.sure = plan.sure
+        request.sureRisk = plan.risk
         if hasCodec {
             request.by = .encoder
             request.embeddings = embeddings
@@ -179,7 +189,7 @@ extension ImprovementRequest {
     fileprivate var roundArguments: [String] {
         let options: KeyValuePairs<String, String?> = [
             "--test": test, "--sure": sure.map { "\($0)" }, "--time": "\(Int(seconds))s", "--by": by?.rawValue,
-            "--embeddings": embeddings, "--precision": precision?.rawValue,
+            "--embeddings": embeddings, "--precision": precision?.rawValue, "--sure-risk": sureRisk.map { "\($0)" },
         ]
         return [file] + options.flatMap { name, value in value.map { [name, $0] } ?? [] }
     }

@@ -129,27 +129,29 @@ struct TakeoverRounds: LearningRounds {
     {
         let notBefore = models.record.notBefore
         let relayed = answers.filter { $0.answer.time >= notBefore && JournalRows.isLearned($0.answer) }
-        let question: (AskedConversation) -> AskedConversation?
+        let question: (Inquiry) -> AskedConversation?
         if let origin {
             question = origin.scope.question
         } else if let served = models.current.model {
-            question = { served.question(in: $0) == nil ? nil : $0 }
+            question = { served.question(in: $0) == nil ? nil : $0.conversation }
         } else {
-            let template = RequestTemplate(ofLargestJobIn: relayed.suffix(Self.surveyedCalls).map(\.answer.inquiry.conversation))
+            let template = RequestTemplate(ofLargestJobIn: relayed.suffix(Self.surveyedCalls).map(\.answer.inquiry))
             question = { template?.filling(of: $0) }
         }
         let calls = relayed.compactMap { answer, isRefuted, isSampled in
-            question(answer.inquiry.conversation).map {
+            question(answer.inquiry).map {
                 RoundCalls.Call(
                     request: answer.inquiry.conversation, question: $0, answer: answer.responses[0], time: answer.time,
-                    isSampled: isSampled, isRefuted: isRefuted)
+                    isSampled: isSampled, isRefuted: isRefuted, format: answer.inquiry.format)
             }
         }
-        let corrections = try store.conversationLessons(last: learning.window).compactMap { lesson in
-            question(lesson.conversation).map { RoundCalls.Call(request: lesson.conversation, question: $0, answer: lesson.answer) }
+        let corrections = try store.topicLessons(last: learning.window).compactMap { taught in
+            question(Inquiry(taught.lesson.conversation, format: taught.format)).map {
+                RoundCalls.Call(request: taught.lesson.conversation, question: $0, answer: taught.lesson.answer, format: taught.format)
+            }
         }
         return RoundCalls(
             (notBefore > 0 ? [] : origin?.rows ?? []) + calls, corrections: corrections, since: since,
-            changedAt: models.cascade.history.failedAt ?? 0, sure: models.sure, learning: learning)
+            changedAt: models.cascade.history.failedAt ?? 0, sure: models.sure, round: try store.roundTimes().count + 1, learning: learning)
     }
 }

@@ -45,6 +45,8 @@ package struct TopicLesson: Sendable, Hashable {
     /// The id of its application; nil if it is for everybody.
     package let application: String?
     package let source: Source
+    /// As `Inquiry.format`.
+    package var format: String?
 }
 
 /// The lessons, and the questions that wait for the owner.
@@ -190,7 +192,8 @@ extension TopicEditor {
         let source = TopicLesson.Source(
             topic: try reader.value("digest"), wording: try reader.value("wording"),
             content: Topic.digest([conversation.transcript, lesson.answer]), entry: try reader.optional("entry"))
-        return TopicLesson(lesson: lesson, application: try reader.optional("application"), source: source)
+        return TopicLesson(
+            lesson: lesson, application: try reader.optional("application"), source: source, format: try reader.optionalText("format"))
     }
 
     /// The conversation in which a topic was last judged, or else the topic under its application's system message; nil if that is unknown.

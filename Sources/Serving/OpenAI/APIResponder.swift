@@ -165,18 +165,32 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
             if let journaled, journaled.asked != asked { plan = try source.plan(journaled.asked, notebook: notes?.notebook, root: root) }
             plan = plan.resolvingMarks(retracts: retracts, engine: source.engine).following(options, engine: source.engine)
             let routing = await options.cascade?.route(asked, draw: entropy(), at: clock.secondsSince1970())
-            let candidate = routing?.candidate
             journaled?.weights = routing?.weights
-            if let candidate, routing?.isLocal == true {
+            let ask: @Sendable () async throws(APIError) -> SourcedAnswer = { [plan, journaled] () async throws(APIError) in
+                if let response = try await forward(body, as: plan, notes: notes, journaled: journaled, routing: routing, head: head) {
+                    return .forwarded(response)
+                }
+                let started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
+                await options.cascade?.note(reply: started.wholeReply, to: routing?.candidate, at: clock.secondsSince1970())
+                if routing?.candidate != nil, let usage = started.usage { options.cascade?.note(usage) }
+                return .started(started)
+            }
+            var sourced: SourcedAnswer?
+            if let cascade = options.cascade, routing?.isAudit == true {
+                sourced = await cascade.audit(at: clock.secondsSince1970()) { try await ask() }
+            } else if routing?.isLocal != true {
+                sourced = try await ask()
+            }
+            switch sourced {
+            case .forwarded(let response)?: return response
+            case .started(let answer)?:
+                started = answer
+                author = options.cascade.map { _ in .fallback }
+            case nil:
+                guard let candidate = routing?.candidate else { preconditionFailure("a sure request has a local answer") }
+                journaled?.weights = candidate.model.identifier
                 started = StartedAnswer(candidate)
                 author = .local
-            } else if let response = try await forward(body, as: plan, notes: notes, journaled: journaled, audit: candidate, head: head) {
-                return response
-            } else {
-                started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
-                author = options.cascade.map { _ in .fallback }
-                await options.cascade?.note(reply: started.wholeReply, to: candidate, at: clock.secondsSince1970())
-                if candidate != nil, let usage = started.usage { options.cascade?.note(usage) }
             }
         }
         let ticket = started.ticket

@@ -5,8 +5,8 @@ import Texts
 /// The writer of a server's answers.
 package enum AnswerSource<Engine: GenerationEngine>: Sendable {
     case engine(Engine)
-    /// A model behind another API; the function is called once for each request.
-    case relay(@Sendable () -> any UpstreamCalls)
+    /// A model behind another API; the function is called for each request, and throws an `UpstreamError` if there is no connection.
+    case relay(@Sendable () throws -> any UpstreamCalls)
     case predictor(ServedPredictor)
 
     /// The engine; nil for a relay or a predictor.

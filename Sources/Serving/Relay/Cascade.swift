@@ -17,13 +17,13 @@ package final class Cascade: Sendable {
         let isAudited: Bool
         let answers: ServedPredictor
         /// Returns a request as the model reads it; nil if it is of another job.
-        let question: @Sendable (AskedConversation) -> AskedConversation?
+        let question: @Sendable (Inquiry) -> AskedConversation?
         /// Returns whether the model's response to a question agrees with the API's reply.
         let agrees: @Sendable (_ response: String, _ reply: String, _ question: AskedConversation) async -> Bool
 
         package init(
             identifier: String, accuracy: Double, isAudited: Bool, answers: ServedPredictor,
-            question: @escaping @Sendable (AskedConversation) -> AskedConversation?,
+            question: @escaping @Sendable (Inquiry) -> AskedConversation?,
             agrees: @escaping @Sendable (String, String, AskedConversation) async -> Bool
         ) {
             self.identifier = identifier
@@ -53,6 +53,8 @@ package final class Cascade: Sendable {
         let candidate: Candidate?
         /// Whether the client gets that answer.
         let isLocal: Bool
+        /// Whether that answer is sure, and the API is asked only to check it; `audit` then counts the request.
+        let isAudit: Bool
         /// The name under which the journal records the answer that the client gets.
         let weights: String
     }
@@ -103,13 +105,19 @@ package final class Cascade: Sendable {
     private static let mostStrangers = 500
 
     private let tell: @Sendable (String) -> Void
+    private let auditPatience: Duration
     private let state: Mutex<State>
 
     /// A cascade without a model yet.
     ///
-    /// - Parameter tell: Gets a message for the owner when the promise fails or holds again.
-    package init(history: CascadeHistory = CascadeHistory(), tell: @escaping @Sendable (String) -> Void) {
+    /// - Parameters:
+    ///   - auditPatience: The longest time that a sure request waits for its audit.
+    ///   - tell: Gets a message for the owner when the promise fails or holds again.
+    package init(
+        history: CascadeHistory = CascadeHistory(), auditPatience: Duration = .seconds(5), tell: @escaping @Sendable (String) -> Void
+    ) {
         self.tell = tell
+        self.auditPatience = auditPatience
         state = Mutex(State(history: history))
     }
 
@@ -149,22 +157,24 @@ package final class Cascade: Sendable {
         let (model, isSampled) = state.withLock { ($0.model, Double(draw >> 11) < $0.sampleShare * Double(1 << 53)) }
         func routing(_ route: Route, _ candidate: Candidate? = nil) -> Routing {
             let strangers = state.withLock { state in
-                state.count(route, at: time)
+                if route != .audit { state.count(route, at: time) }
                 state.strangers = route == .otherJob ? state.strangers + 1 : 0
                 if candidate != nil { state.unsureShare += ((route == .unsure ? 1 : 0) - state.unsureShare) / Self.averaged }
                 return state.strangers
             }
             if strangers == Self.mostStrangers {
                 tell(
-                    "warning: the last \(strangers) requests lacked the system message or template of the model's job; if you have changed "
+                    "warning: the last \(strangers) requests lacked the template or schema of the model's job; if you have changed "
                         + "them, improve again on a newer log, or with --learn roll back until no model is left")
             }
             let relayed = isSampled ? FallbackMarks.sampled : FallbackMarks.relayed
-            return Routing(candidate: candidate, isLocal: route == .local, weights: route == .local ? model?.identifier ?? "" : relayed)
+            return Routing(
+                candidate: candidate, isLocal: route == .local, isAudit: route == .audit,
+                weights: route == .local ? model?.identifier ?? "" : relayed)
         }
         guard let model else { return routing(.untrained) }
-        guard let conversation = asked.conversation, asked.takesGivenText, !asked.returnsTokenIDs,
-            let question = model.question(conversation)
+        guard let inquiry = asked.conversation.map({ Inquiry($0, format: asked.format.schema) }), asked.takesGivenText,
+            !asked.returnsTokenIDs, let question = model.question(inquiry)
         else { return routing(.otherJob) }
         let prediction: ServedPrediction
         do { prediction = try await model.answers.predictions(for: [question])[0] } catch {
@@ -175,13 +185,34 @@ package final class Cascade: Sendable {
         }
         let candidate = Candidate(model: model, question: question, prediction: prediction)
         guard prediction.isSure else { return routing(.unsure, candidate) }
-        let shape = AnswerShape(of: Inquiry(conversation, format: asked.format.schema), required: asked.tools)
+        let shape = AnswerShape(of: inquiry, required: asked.tools)
         guard shape.misfit(prediction.response) == nil, !asked.stops.contains(where: prediction.response.contains),
             TokenEstimate.of(prediction.response) <= asked.maximumTokens ?? .max
         else {
             return routing(.otherJob)
         }
         return routing(!holds ? .suspended : isSampled ? .audit : .local, candidate)
+    }
+
+    /// Asks the API for the answer to a sure request; nil if it fails or is slow, so that the client gets the local answer.
+    ///
+    /// The relay reports failures to the owner. A slow call goes on, since a model that thinks long would otherwise never be audited.
+    func audit<Answer: Sendable>(at time: Double, _ ask: @escaping @Sendable () async throws -> Answer) async -> Answer? {
+        let (outcomes, outcome) = AsyncStream.makeStream(of: Answer?.self)
+        let call = Task { _ = outcome.yield(try? await ask()) }
+        let timer = Task { [auditPatience] in
+            if (try? await Task.sleep(for: auditPatience)) != nil { outcome.yield(nil) }
+        }
+        var answer: Answer?
+        for await first in outcomes {
+            answer = first
+            break
+        }
+        timer.cancel()
+        if Task.isCancelled { call.cancel() }
+        let route: Route = answer == nil ? .local : .audit
+        state.withLock { $0.count(route, at: time) }
+        return answer
     }
 
     /// Counts a request that the server could not read.

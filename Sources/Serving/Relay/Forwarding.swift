@@ -10,6 +10,8 @@ struct Forwarding: Sendable {
     let calls: any UpstreamCalls
     let request: JSONObjectText
     var answer: ForwardedAnswer
+    /// Whether a stream is sent only once it is whole, so that the caller can answer in another way if it breaks off.
+    var holdsStream = false
     /// Called before the client gets the answer's id.
     var began: @Sendable (_ id: String) -> Void = { _ in }
     /// Called once with the answer: before the client sees its end, or after the stream has broken off.
@@ -46,6 +48,12 @@ struct Forwarding: Sendable {
         continuation.onTermination = { _ in call.cancel() }
         do {
             guard try await starts.first(where: { @Sendable _ in true }) != nil else { throw CancellationError() }
+            if request["stream"] == "true" && holdsStream {
+                var whole: [UInt8] = []
+                try await pass(pieces) { whole += $0 }
+                try Task.checkCancellation()
+                return .eventStream(endsConnection: head.endsConnection) { [whole] write in try await write(whole) }
+            }
             if request["stream"] == "true" { return stream(pieces, cancelling: call, endsConnection: head.endsConnection) }
             for try await case .whole(let body) in pieces {
                 var answer = answer
@@ -65,31 +73,37 @@ struct Forwarding: Sendable {
     {
         .eventStream(endsConnection: endsConnection) { write in
             defer { call.cancel() }
-            var answer = answer
-            var hasBegun = false
-            var hasEnded = false
-            do {
-                for try await piece in pieces {
-                    let events: [String] =
-                        switch piece {
-                        case .event(let event): [event]
-                        case .whole(let body): answer.events(replaying: body)
-                        }
-                    for event in events {
-                        guard let edited = answer.take(event: event) else { continue }
-                        if let id = answer.id, !exchange(&hasBegun, with: true) { began(id) }
-                        if answer.isComplete, !exchange(&hasEnded, with: true) { await ended(answer) }
-                        try await write(Array((edited + "\n\n").utf8))
-                    }
-                }
-            } catch {
-                if !hasEnded { await ended(answer) }
-                guard error is any UpstreamError else { throw error }
-                try await write(Array((answer.event(reporting: APIError(relaying: error)) + "\n\n").utf8))
+            do { try await pass(pieces) { try await write($0) } } catch let error as any UpstreamError {
+                try await write(Array((answer.event(reporting: APIError(error)) + "\n\n").utf8))
                 throw ConnectionEnded()
             }
-            if !hasEnded { await ended(answer) }
         }
+    }
+
+    /// Writes each event as the client gets it.
+    private func pass(_ pieces: AsyncThrowingStream<Piece, any Error>, to write: ([UInt8]) async throws -> Void) async throws {
+        var answer = answer
+        var hasBegun = false
+        var hasEnded = false
+        do {
+            for try await piece in pieces {
+                let events: [String] =
+                    switch piece {
+                    case .event(let event): [event]
+                    case .whole(let body): answer.events(replaying: body)
+                    }
+                for event in events {
+                    guard let edited = answer.take(event: event) else { continue }
+                    if let id = answer.id, !exchange(&hasBegun, with: true) { began(id) }
+                    if answer.isComplete, !exchange(&hasEnded, with: true) { await ended(answer) }
+                    try await write(Array((edited + "\n\n").utf8))
+                }
+            }
+        } catch {
+            if !hasEnded { await ended(answer) }
+            throw error
+        }
+        if !hasEnded { await ended(answer) }
     }
 }
 
