@@ -12,7 +12,7 @@ struct Certification {
     let figures: ImprovementResult.Sure
 
     /// - Parameter hasFairTest: Whether the splits are free of the faults of earlier releases.
-    init(accuracy: Double, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) async throws {
+    init(accuracy: Double, risk: Double?, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) async throws {
         let validation = try await Self.answers(in: measured.heldOut, by: measured.predictor?.predictor)
         let test = try await Self.answers(in: measured.after, by: measured.predictor?.predictor)
         let novelty = NoveltyCheck(
@@ -25,7 +25,7 @@ struct Certification {
                 return LearnThenTest.Sample(confidence: confidence, isRight: episode.verdict.isCorrect)
             }
         }
-        let outcome = LearnThenTest(accuracy: accuracy)
+        let outcome = LearnThenTest(accuracy: accuracy, risk: risk ?? LearnThenTest.level)
             .outcome(validation: samples(measured.heldOut, validation), test: samples(measured.after, test))
         if case .certified(let selection) = outcome { rule.threshold = selection.threshold }
         self.rule = rule

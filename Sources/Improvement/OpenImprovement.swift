@@ -251,7 +251,7 @@ final class OpenImprovement {
         result.isAgreement = record.header.isLog
         if let accuracy = record.request.sure {
             let certification = try await Certification(
-                accuracy: accuracy, of: measured, on: job.job, hasFairTest: record.hasFairTest == true)
+                accuracy: accuracy, risk: record.request.sureRisk, of: measured, on: job.job, hasFairTest: record.hasFairTest == true)
             if let warning = certification.rule.warning { environment.notify(warning) }
             record.sure = certification.rule
             result.sure = certification.figures
