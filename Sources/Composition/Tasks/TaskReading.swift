@@ -100,7 +100,8 @@ package struct TaskReading: Sendable {
             throw BadInput("--database would have no effect: it is for verifier sql, not \(name)")
         }
         let recognised = learned?.isRecognised == false ? nil : learnedJob
-        let kind = request.kind ?? recognised?.kind ?? implied
+        // The kind of a job means nothing if its harness gives all verdicts.
+        let kind = request.kind ?? (recognised?.isUnverified == true ? nil : recognised?.kind) ?? implied
         var options = JobReader.Options()
         options.verifier = implied != nil && implied == kind ? nil : name
         options.keepsColumns = hasProgramReward || name?.kind.card.judge == .program
