@@ -20,13 +20,13 @@ struct LongTextTests {
     }
 
     @Test(
-        "each token of a text or a pair is read, and a short partner in each window", arguments: [0, 5, 22, 23, 47, 200],
+        "each token of a text or a pair is read, and a short partner in each window", arguments: [0, 5, 21, 22, 47, 200],
         [1, 45, 46, 47, 300])
     func whole(first: Int, second: Int) {
         let texts = (first == 0 ? [] : [Self.text("a", first)]) + [Self.text("e", second)]
         let windows = checkpoint.windows(of: texts, mostTokens: 10_000)
         #expect(!windows.isTruncated && windows.inputs.allSatisfy { $0.ids.count <= 48 })
-        let shorter = first > 0 && min(first, second) <= 22 ? min(first, second) : nil
+        let shorter = first > 0 && min(first, second) <= 21 ? min(first, second) : nil
         let expected = [first, second].map { $0 == shorter ? $0 * windows.inputs.count : $0 }
         #expect(["a", "e"].map { occurrences(of: $0, in: windows.inputs) } == expected)
         if !checkpoint.input(for: texts).isTruncated { #expect(windows.inputs == [checkpoint.input(for: texts).input]) }
