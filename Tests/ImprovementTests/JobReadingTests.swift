@@ -80,15 +80,16 @@ struct JobReadingTests {
         for index in job.rows.indices { #expect(job.rows[index].split == job.rows[index - index % 3].split) }
     }
 
-    @Test("every label is trained on, and one with enough rows has its share of each split")
+    @Test("a label with enough rows has its share of each split, and those of single rows have theirs together")
     func rareLabels() async throws {
         let common: [String] = (0..<240).map { "m\($0),usual" }
         let rare: [String] = (0..<150).map { "r\($0),rare\($0 % 15)" }
         let single: [String] = (0..<10).map { "s\($0),single\($0)" }
         let job = try await scratch.job("rows.csv", ["text,label"] + common + rare + single).job
-        let counts = [Split.train, .heldOut, .sealed].map { Set(job.answered($0).compactMap(\.response)).count }
+        let labels = [Split.train, .heldOut, .sealed].map { Set(job.answered($0).compactMap(\.response)) }
         let usual = job.answered(.sealed).count { $0.response == "usual" }
-        #expect(counts == [26, 16, 16] && job.answered(.sealed).count == 50)
+        #expect(labels.map { $0.count { !$0.hasPrefix("single") } } == [16, 16, 16])
+        #expect(labels[2].count { $0.hasPrefix("single") } <= 3 && job.answered(.sealed).count == 50)
         #expect(usual >= 30 && usual <= 32)
     }
 

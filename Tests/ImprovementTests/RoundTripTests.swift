@@ -24,7 +24,8 @@ struct RoundTripTests {
             let prepared = try await PreparedJob(request, host: host)
             let job = try Job(file: try prepared.job.file(), named: "task.job")
             try #require(job.header.kind == kind)
-            try #require(job.rows.count == rows.count, "\(prepared.notes)")
+            let missing = rows.count - job.rows.count
+            try #require(missing == 0 || prepared.notes.contains { $0.hasPrefix("\(missing) near duplicate") }, "\(prepared.notes)")
             let wrong = job.rows.first { $0.response?.withoutOuterSpace != rows[$0.line - 1].response }
             #expect(wrong == nil)
             // Programs need a sandbox, and have their own tests.
@@ -48,7 +49,7 @@ struct RoundTripTests {
     @Test("every kind of job learns what its cells mean", arguments: JobKind.allCases, 0..<4)
     func kinds(kind: JobKind, style: Int) async throws {
         var source = GeneratedRows(seed: style)
-        try await expectRoundTrip(of: source.rows(of: kind, style: style), kind: kind)
+        try await expectRoundTrip(of: source.rows(of: kind, style: style, count: kind == .preferences ? 200 : 60), kind: kind)
     }
 
     @Test("offsets name the entities in the text as the file has it, however they are counted", arguments: 0..<12)

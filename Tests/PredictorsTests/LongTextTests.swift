@@ -26,7 +26,9 @@ struct LongTextTests {
         let texts = (first == 0 ? [] : [Self.text("a", first)]) + [Self.text("e", second)]
         let windows = checkpoint.windows(of: texts, mostTokens: 10_000)
         #expect(!windows.isTruncated && windows.inputs.allSatisfy { $0.ids.count <= 48 })
-        let shorter = first > 0 && min(first, second) <= 21 ? min(first, second) : nil
+        // A pair has three special tokens.
+        let room = checkpoint.input(for: ["a", Self.text("e", 300)]).input.ids.count - 3
+        let shorter = first > 0 && min(first, second) <= room / 2 ? min(first, second) : nil
         let expected = [first, second].map { $0 == shorter ? $0 * windows.inputs.count : $0 }
         #expect(["a", "e"].map { occurrences(of: $0, in: windows.inputs) } == expected)
         if !checkpoint.input(for: texts).isTruncated { #expect(windows.inputs == [checkpoint.input(for: texts).input]) }

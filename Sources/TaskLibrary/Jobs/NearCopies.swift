@@ -17,25 +17,27 @@ struct NearCopies {
 
     /// The least similarity; one changed word in eight stays above it.
     private static let similarity = 0.65
-    private static let fewestRareTerms = 3
+    /// One rare word, such as a name or a key, does not make two prompts the same text.
+    private static let fewestRareTerms = 2
     /// The terms of a sketch, and the latest prompts with one of them that are compared.
     private static let sketchSize = 8, lookBack = 8
 
     init(_ items: [Item]) {
         groups = Array(items.indices)
         sizes = items.map { _ in 1 }
-        let terms = items.map { $0.answer == nil ? [] : PromptTerms.all(in: $0.prompt) }
+        let words = items.map { $0.answer == nil ? [] : PromptTerms.words(in: $0.prompt) }
+        let terms = words.map { PromptTerms.ascending($0 + zip($0, $0.dropFirst()).map(PromptTerms.pair)) }
         let frequencies = TermFrequencies(terms)
         var holders: [UInt64: [Int]] = [:]
         for (index, item) in items.enumerated() {
             guard let answer = item.answer.map({ $0.utf8.reduce(PromptTerms.seed) { PromptTerms.mix($0, UInt64($1)) } }) else { continue }
             var hits: [Int: Int] = [:]
-            for term in terms[index].lazy.filter(frequencies.isSharedAndRare).prefix(Self.sketchSize) {
+            for term in frequencies.rareTerms(among: words[index]).prefix(Self.sketchSize) {
                 let key = PromptTerms.mix(term, answer)
                 for earlier in holders[key, default: []].suffix(Self.lookBack) { hits[earlier, default: 0] += 1 }
                 holders[key, default: []].append(index)
             }
-            for earlier in hits.filter({ $0.value > 1 }).keys.sorted() {
+            for earlier in hits.filter({ $0.value >= Self.fewestRareTerms }).keys.sorted() {
                 let (first, second) = (root(of: earlier), root(of: index))
                 // A larger group is a pattern of the job, which new prompts follow too.
                 guard first != second, sizes[first] + sizes[second] <= frequencies.mostOfRare else { continue }
@@ -55,19 +57,16 @@ struct NearCopies {
 
     /// Compares two ascending lists of terms.
     private static func areAlike(_ first: [UInt64], _ second: [UInt64], by frequencies: TermFrequencies) -> Bool {
-        var (shared, all, rare) = (0.0, 0.0, 0)
+        var (shared, all) = (0.0, 0.0)
         var (left, right) = (first[...], second[...])
         while let term = left.first.map({ min($0, right.first ?? $0) }) ?? right.first {
             let weight = frequencies.weight(of: term)
             all += weight
-            if left.first == right.first {
-                shared += weight
-                if frequencies.isSharedAndRare(term) { rare += 1 }
-            }
+            if left.first == right.first { shared += weight }
             if left.first == term { left.removeFirst() }
             if right.first == term { right.removeFirst() }
         }
-        return rare >= fewestRareTerms && shared >= similarity * all
+        return shared > 0 && shared >= similarity * all
     }
 }
 
@@ -88,7 +87,12 @@ private struct TermFrequencies {
         for term in terms.joined() { counts[place(of: term)] += 1 }
     }
 
-    func isSharedAndRare(_ term: UInt64) -> Bool { 2...mostOfRare ~= Int(counts[place(of: term)]) }
+    /// The rare words of a prompt and its rare pairs of common words, as far as other prompts have them too, in ascending order.
+    func rareTerms(among words: [UInt64]) -> [UInt64] {
+        func isCommon(_ word: UInt64) -> Bool { counts[place(of: word)] > mostOfRare }
+        let pairs = zip(words, words.dropFirst()).filter { isCommon($0) && isCommon($1) }.map(PromptTerms.pair)
+        return PromptTerms.ascending((words + pairs).filter { 2...mostOfRare ~= Int(counts[place(of: $0)]) })
+    }
 
     func weight(of term: UInt64) -> Double { max(0, log(prompts / Double(counts[place(of: term)]))) }
 
@@ -103,14 +107,21 @@ private enum PromptTerms {
     /// In a prompt with more identifiers, or fewer other words, the identifiers are its content.
     private static let mostIdentifiers = 3, fewestWords = 3
 
-    /// The distinct terms in ascending order, without those of a few links, addresses and long numbers.
-    static func all(in prompt: String) -> [UInt64] {
+    /// The words in their order, without those of a few links, addresses and long numbers.
+    static func words(in prompt: String) -> [UInt64] {
         let pieces = prompt.lowercased().unicodeScalars.split { $0.isASCII ? $0.value <= 0x20 : $0.properties.isWhitespace }
         let plain = pieces.filter { !isIdentifier($0) }
         var words: [UInt64] = plain.flatMap(hashedWords)
         if words.count < fewestWords || pieces.count - plain.count > mostIdentifiers { words = pieces.flatMap(hashedWords) }
         if words.count > 2 * mostWords { words.removeSubrange(mostWords..<words.count - mostWords) }
-        let sorted: [UInt64] = (words + zip(words, words.dropFirst()).map { mix(mix($0, 0), $1) }).sorted()
+        return words
+    }
+
+    static func pair(_ first: UInt64, _ second: UInt64) -> UInt64 { mix(mix(first, 0), second) }
+
+    /// The distinct terms in ascending order.
+    static func ascending(_ terms: [UInt64]) -> [UInt64] {
+        let sorted = terms.sorted()
         return sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map { sorted[$0] }
     }
 
