@@ -106,9 +106,6 @@ class Final:
     def train(self, bench: Bench, folder: Path) -> Row:
         """Trains the model, and returns its `id` in the store beside figures for the record."""
         train, held_out = SETTINGS[self.setting].make(bench.data)
-        if self.setting == "instructions":
-            # Without a column for the reference, `improve` would take the column `topic` for labels to learn.
-            train, held_out = ([row | {"solution": row["constraints"]} for row in rows] for rows in (train, held_out))
         file = task_file(folder, train, held_out)
         result = bench.run("improve", file, *self.options(folder), cores=self.cores)
         stages = [{key: stage[key] for key in ("recipe", "isPromoted", "n", "before", "after", "seconds")} for stage in result["stages"]]
