@@ -78,6 +78,8 @@ struct NearCopyTests {
     func column() async throws {
         let marked = Self.lines(0..<60, copies: 0..<1).map { $0 + ",train" } + Self.lines(0..<15, copies: 1..<3).map { $0 + ",test" }
         let validated = Self.lines(60..<75, copies: 0..<1).map { $0 + ",validation" }
+        let copied = Self.lines(0..<60, copies: 0..<1).map { $0 + ",train" } + Self.lines(0..<60, copies: 1..<2).map { $0 + ",test" }
+        #expect(try await scratch.job("copied.csv", ["text,label,split"] + copied).job.answered(.sealed).count == 60)
         let prepared = try await scratch.job("rows.csv", ["text,label,split"] + marked + validated)
         #expect(Split.allCases.map { prepared.job.answered($0).count }.sorted() == [15, 15, 60])
         #expect(prepared.notes.contains { $0.hasPrefix("training has a near duplicate of 15 test rows") })
@@ -86,7 +88,33 @@ struct NearCopyTests {
     @Test("a file of too few different messages is still learned, with a caveat")
     func few() async throws {
         let prepared = try await scratch.job("rows.csv", ["text,label"] + Self.lines(0..<20))
-        #expect(prepared.job.rows.count == 80 && prepared.notes.contains { $0.contains("can look better") })
+        let tested = prepared.job.answered(.sealed).map(Self.number)
+        #expect(tested == tested.uniqued() && prepared.notes.contains { $0.contains("can look better") })
+    }
+
+    @Test("copies that are too frequent for a group are reported")
+    func frequent() async throws {
+        let prepared = try await scratch.job("rows.csv", ["text,label"] + Self.lines(0..<6, copies: 0..<40))
+        #expect(prepared.job.rows.count == 240 && prepared.notes.contains { $0.hasPrefix("training has a near duplicate of 40 test rows") })
+    }
+
+    @Test("short questions on one long text are no copies", arguments: ["passage,question", "premise,hypothesis"])
+    func questions(columns: String) async throws {
+        let lines = (0..<240).map {
+            "\(Self.message($0 / 4).joined(separator: " ")),is it \(Self.message(100 + $0)[1]),\($0 % 8 == 0 ? "no" : "yes")"
+        }
+        #expect(try await scratch.job("rows.csv", [columns + ",label"] + lines).job.rows.count == 240)
+    }
+
+    @Test("a log is tested on its latest new messages, and learns all copies of the others")
+    func log() async throws {
+        let calls = (0..<4).flatMap { Self.lines(0..<60, copies: $0..<$0 + 1) }.map { (line: String) -> String in
+            let cells = line.split(separator: ",")
+            return #"{"request": {"messages": [{"role": "user", "content": "\#(cells[0])"}]}, "response": "\#(cells[1])"}"#
+        }
+        let job = try await scratch.job("log.jsonl", calls).job
+        #expect(Set(job.answered(.sealed).map(Self.number)) == Set((48..<60).map { "m\($0)" }))
+        #expect(job.answered(.train).count == 4 * 36)
     }
 
     @Test("the test has its share of rows whose label no other row has")

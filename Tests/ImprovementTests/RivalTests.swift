@@ -31,6 +31,7 @@ struct RivalTests {
             (80, 20, 82, "Slightly behind the copy on rows it had never seen, though better than the base"),
             (80, 20, 95, "Worse than the copy on rows it had never seen, though better than the base"),
             (80, 80, 80, "Gain not proved: level with the base on 100 test rows; the copy does as well"),
+            (80, 80, 78, "Gain not proved: level with the base on 100 test rows"),
             (50, 80, 60, "Worse than the base on rows it had never seen; the copy is ahead"),
         ])
     func headlines(model: Int, base: Int, rival: Int, expected: String) {

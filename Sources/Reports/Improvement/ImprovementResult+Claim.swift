@@ -51,7 +51,7 @@ extension ImprovementResult {
         let lead = measured.difference?.value ?? 0
         let isClear = (measured.pValue ?? 1) < Self.level
         guard isChanged && isProved == true else {
-            let standing = lead > 0 ? nil : lead < 0 ? "is ahead" : "does as well"
+            let standing = lead < 0 ? "is ahead" : lead == 0 ? "does as well" : isClear ? nil : "is not clearly behind"
             return headlineBesideStart + (standing.map { "; the \(other.name) \($0)" } ?? "")
         }
         let rows = "\(other.name)\(measureInWords) on rows it had never seen"

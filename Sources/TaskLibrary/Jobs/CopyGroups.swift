@@ -1,26 +1,46 @@
 import Autodidact
+import Foundation
 import Texts
 
 /// The near copies among a job's prompts, which share a split and count once where a model is measured.
 struct CopyGroups {
     /// For each prompt, the index of the first prompt of its group.
     private let groups: [Int]
+    /// For each prompt, a hash of its answer and its words without identifiers; nil if it has no copies.
+    private let wordings: [UInt64?]
 
     /// Groups prompts, each given as the rows of its twins.
     init(_ prompts: [[Job.Row]], in header: Job.Header) {
-        // Copies of a text have slightly different summaries, offsets or ratings.
-        let ignoresAnswers = [.text, .entities, .scores].contains(header.kind) || header.codec?.kind == .entities
-        let items = prompts.map { twins -> NearCopies.Item in
-            guard let row = twins.first(where: { $0.reference != nil }) else { return ("", nil) }
-            // A user's program may judge by any column.
-            let answer = row.reference == "" && row.columns != nil ? nil : ignoresAnswers ? "" : row.reference
-            return (row.conversation?.dialogue ?? row.prompt, answer)
-        }
-        groups = NearCopies(items).groups
+        let found = NearCopies(
+            prompts.map { twins in twins.first { $0.reference != nil }.map { Self.item(of: $0, in: header) } ?? ("", nil) })
+        groups = found.groups
+        wordings = found.wordings
     }
 
     /// So many prompts without any copies.
-    init(distinct count: Int) { groups = Array(0..<count) }
+    init(distinct count: Int) {
+        groups = Array(0..<count)
+        wordings = groups.map { _ in nil }
+    }
+
+    /// A row's text, and the parts that its copies must share.
+    private static func item(of row: Job.Row, in header: Job.Header) -> NearCopies.Item {
+        // A user's program may judge by any column.
+        guard let reference = row.reference, !reference.isEmpty || row.columns == nil else { return ("", nil) }
+        // Copies of a text have slightly different summaries, offsets or ratings.
+        var shared = [[.text, .entities, .scores].contains(header.kind) ? "" : reference]
+        let turns: [String] = row.conversation?.dialogueTurns.map(\.text) ?? [row.prompt]
+        let text = turns.last ?? ""
+        // A long history, premise or document must not outweigh the short text that is asked about it.
+        shared += turns.dropLast().map(JSONLTask.folded)
+        if header.columns.prompt.count > 1 {
+            let cells = header.columns.prompt.reduce([text]) { parts, name in parts.flatMap { $0.components(separatedBy: "\n\(name): ") } }
+            shared += cells.min { $0.utf8.count < $1.utf8.count }.map { [JSONLTask.folded($0)] } ?? []
+        } else if text.hasSuffix("?"), let start = text.utf8.lastIndex(of: UInt8(ascii: "\n")) {
+            shared.append(JSONLTask.folded(String(text[start...])))
+        }
+        return (text, shared.joined(separator: "\u{0}"))
+    }
 
     /// The number of groups among some prompts.
     func count(among indices: [Int]) -> Int { Set(indices.map { groups[$0] }).count }
@@ -28,7 +48,9 @@ struct CopyGroups {
     /// For each of the first prompts, the one whose split it takes if it has none of its own.
     ///
     /// That is a prompt whose split is settled, training first, or else one that may measure.
-    func leaders(settled splits: [Split?], measurable: Set<Int>) -> [Int] {
+    /// - Parameter partsSettled: Whether only prompts without a split follow each other, since the user has marked them for training.
+    func leaders(settled splits: [Split?], measurable: Set<Int>, partsSettled: Bool) -> [Int] {
+        let groups = splits.indices.map { 2 * self.groups[$0] + (partsSettled && splits[$0] != nil ? 1 : 0) }
         func rank(_ index: Int) -> Int {
             [Split.train, .sealed, .heldOut].firstIndex { $0 == splits[index] } ?? (measurable.contains(index) ? 3 : 4)
         }
@@ -40,10 +62,11 @@ struct CopyGroups {
     /// The first of some prompts in each group.
     func firsts(among indices: [Int]) -> [Int] { indices.uniqued { groups[$0] } }
 
-    /// Those of some prompts that have a copy among others.
+    /// Those of some prompts that have a copy among others, also one that is too frequent for a group.
     func those(_ indices: [Int], copying others: [Int]) -> [Int] {
         let taken = Set(others.map { groups[$0] })
-        return indices.filter { taken.contains(groups[$0]) }
+        let worded = Set(others.compactMap { wordings[$0] })
+        return indices.filter { taken.contains(groups[$0]) || wordings[$0].map(worded.contains) == true }
     }
 
     /// The rows among twins that are different problems: they have another system message and another answer.

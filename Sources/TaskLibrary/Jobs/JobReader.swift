@@ -47,6 +47,8 @@ package struct JobReader {
     /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
     package internal(set) var preferences: [UInt8]?
 
+    /// Whether measured rows were left out as near duplicates of others.
+    private var hasCopies = false
     /// The name of the file that the test rows are from; nil if they are a part of the main file.
     package private(set) var testName: String?
 
@@ -171,7 +173,9 @@ package struct JobReader {
         let readsColumn = isTrained && !columns.named.map(JobColumns.key).contains(SplitMarks.column)
         var marks = SplitMarks(
             of: sources.filter { answered.contains($0.source.number) }, readsColumn: readsColumn, hasTestFile: tested != nil)
-        if let log = main.log, isTrained, tested == nil { marks.test(onLatestOf: rows, in: log.chronology, known: options.known) }
+        if let log = main.log, isTrained, tested == nil {
+            marks.test(onLatestOf: rows, in: log.chronology, header: job.header, known: options.known)
+        }
         if marks.measure(on: taught), tested == nil {
             job.header.isLog = true
             notes.append("the test rows have the teacher's answers, so the figures state agreement with it; --test measures on your own")
@@ -255,6 +259,7 @@ package struct JobReader {
             options.areGoals || job.header.harness != nil ? .playing : options.isTestOnly ? .testing : .training
         let splits = JobSplits(withRehearsed(rows), test: test, header: job.header, marks: marks, known: options.known, purpose: purpose)
         job.rows = splits.rows
+        hasCopies = !splits.copies.isEmpty
         if splits.trainedTestRows > 0 {
             notes.append("\(counted(splits.trainedTestRows, "test row")) left out that the model was trained on")
         }
@@ -361,6 +366,7 @@ package struct JobReader {
 
     func checkSize(file: String, test: String?, fewest: Int, sources: [JobFields] = []) throws(JobError) {
         if options.isTestOnly { return }
+        let once = hasCopies ? "; near duplicates count once" : ""
         let counts = Dictionary(uniqueKeysWithValues: Split.allCases.map { ($0, job.answered($0).count) })
         let own = counts[.train, default: 0] + counts[.heldOut, default: 0] + (test == nil ? counts[.sealed, default: 0] : 0)
         guard own >= fewest, counts[.heldOut, default: 0] >= JobSplits.fewestMeasured, test != nil || counts[.sealed, default: 0] > 0 else {
@@ -369,9 +375,9 @@ package struct JobReader {
                     "\(file): the model was trained on so many of these rows that too few are left to measure it; add at least "
                         + "\(2 * JobSplits.fewestMeasured) new rows with an answer")
             }
-            var advice = ""
+            var advice = once
             if own < fewest, let wider = job.header.columns.widerPrompt(telling: fewest, apartAmong: sources) {
-                advice = "; the content of other columns tells the rows apart, so if the model needs it, add: --prompt-field "
+                advice += "; the content of other columns tells the rows apart, so if the model needs it, add: --prompt-field "
                 advice += wider.joined(separator: ",").shown.shellWord
             }
             throw JobError(
@@ -381,7 +387,7 @@ package struct JobReader {
         if let test, counts[.sealed, default: 0] < JobSplits.fewestMeasured {
             throw JobError(
                 "\(test): \(counted(counts[.sealed, default: 0], "row")) with an answer are too few for a test; it needs at least "
-                    + "\(JobSplits.fewestMeasured), or name the training file alone")
+                    + "\(JobSplits.fewestMeasured), or name the training file alone\(once)")
         }
     }
 }

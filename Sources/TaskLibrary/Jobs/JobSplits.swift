@@ -34,7 +34,7 @@ struct JobSplits {
     /// How many test prompts from the same file have a label that no training row has.
     private var unlearnable = 0
     /// The measured rows that were left out because a twin or a near copy counts in their place.
-    private var copies: [Job.Row] = []
+    private(set) var copies: [Job.Row] = []
     /// The test rows that have a near copy among the training rows.
     private var leaks: [Job.Row] = []
 
@@ -82,11 +82,12 @@ struct JobSplits {
                 && !ordered[$0].contains { openings.contains($0.prompt) || $0.file == nil && marks.written.contains($0.line) }
         }
         let testPrompts = Dictionary(grouping: sealed, by: \.twin).values.sorted { $0[0].line < $1[0].line }
-        let alike =
-            purpose == .playing ? CopyGroups(distinct: ordered.count + testPrompts.count) : CopyGroups(ordered + testPrompts, in: header)
-        // With fewer different prompts nothing could be measured, so their copies are only reported.
+        // Questions on one passage share most of their words, and are kept together by that passage.
+        let seeksCopies = purpose != .playing && marks.passages.isEmpty
+        let alike = seeksCopies ? CopyGroups(ordered + testPrompts, in: header) : CopyGroups(distinct: ordered.count + testPrompts.count)
+        // With fewer different prompts nothing could be measured, so their copies may cross splits.
         let joined = purpose == .testing || alike.count(among: measurable) >= Self.fewestRows ? alike : CopyGroups(distinct: ordered.count)
-        let leaders = joined.leaders(settled: splits, measurable: Set(measurable))
+        let leaders = joined.leaders(settled: splits, measurable: Set(measurable), partsSettled: marks.isFromColumn)
         let answered = measurable.filter { leaders[$0] == $0 }
         let fresh = answered.filter { splits[$0] == nil }
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
@@ -110,10 +111,7 @@ struct JobSplits {
         let candidates = resultsOnly.count >= 2 * (heldOutCount + sealedCount) ? resultsOnly : fresh
         let draw = SplitDraw(units, candidates: candidates, heldOut: heldOutCount, sealed: sealedCount)
         keepsPassages = draw.keepsPassages
-        let drawn = ordered.indices.map { index -> Split in
-            let follows = !marks.isFromColumn || splits[leaders[index]] == nil
-            return draw.units[index].split ?? (follows ? draw.units[leaders[index]].split : nil) ?? .train
-        }
+        let drawn: [Split] = ordered.indices.map { draw.units[$0].split ?? draw.units[leaders[$0]].split ?? .train }
         // Leaders come first, so that they count in place of their copies.
         let ranked = ordered.indices.filter { leaders[$0] == $0 } + ordered.indices.filter { leaders[$0] != $0 }
         let members: [Split: [Int]] = Dictionary(grouping: ranked) { drawn[$0] }
@@ -134,8 +132,8 @@ struct JobSplits {
         if purpose == .testing && test == nil {
             countOnce(ranked.filter { prompts[$0].allSatisfy { $0.reference != nil } }, of: &prompts, by: alike)
         } else if purpose != .playing {
-            for measured in [members[.heldOut] ?? [], ownTest] { countOnce(measured, of: &prompts, by: joined) }
-            countOnce(fileTest, of: &prompts, by: alike)
+            countOnce(members[.heldOut] ?? [], of: &prompts, by: joined)
+            countOnce(test == nil ? ownTest : fileTest, of: &prompts, by: alike)
             if purpose == .training { leaks = alike.those(ownTest + fileTest, copying: trained).flatMap { prompts[$0] } }
         }
         rows = [prompts[..<ordered.count], prompts[ordered.count...]].flatMap { part in part.joined().sorted { $0.line < $1.line } }

@@ -12,6 +12,8 @@ struct NearCopies {
 
     /// For each prompt, the index of the first prompt of its group.
     private(set) var groups: [Int]
+    /// For each prompt, a hash of its answer and its words without identifiers; nil if those words also occur with another answer.
+    private(set) var wordings: [UInt64?] = []
     /// The size of each group, at the index of its first prompt.
     private var sizes: [Int]
 
@@ -28,9 +30,10 @@ struct NearCopies {
         let words = items.map { $0.answer == nil ? [] : PromptTerms.words(in: $0.prompt) }
         let terms = words.map { PromptTerms.ascending($0 + zip($0, $0.dropFirst()).map(PromptTerms.pair)) }
         let frequencies = TermFrequencies(terms)
+        let answers: [UInt64?] = items.map { $0.answer?.utf8.reduce(PromptTerms.seed) { PromptTerms.mix($0, UInt64($1)) } }
+        wordings = Self.wordings(of: words, answers: answers)
         var holders: [UInt64: [Int]] = [:]
-        for (index, item) in items.enumerated() {
-            guard let answer = item.answer.map({ $0.utf8.reduce(PromptTerms.seed) { PromptTerms.mix($0, UInt64($1)) } }) else { continue }
+        for case (let index, let answer?) in answers.enumerated() {
             var hits: [Int: Int] = [:]
             for term in frequencies.rareTerms(among: words[index]).prefix(Self.sketchSize) {
                 let key = PromptTerms.mix(term, answer)
@@ -47,6 +50,16 @@ struct NearCopies {
             }
         }
         for index in groups.indices { groups[index] = groups[groups[index]] }
+    }
+
+    private static func wordings(of words: [[UInt64]], answers: [UInt64?]) -> [UInt64?] {
+        let hashes: [UInt64] = words.map { $0.reduce(PromptTerms.seed, PromptTerms.mix) }
+        var given: [UInt64: Set<UInt64?>] = [:]
+        for (hash, answer) in zip(hashes, answers) { given[hash, default: []].insert(answer) }
+        return words.indices.map { index in
+            guard let answer = answers[index], !words[index].isEmpty, given[hashes[index]]?.count == 1 else { return nil }
+            return PromptTerms.mix(hashes[index], answer)
+        }
     }
 
     private func root(of index: Int) -> Int {

@@ -26,11 +26,13 @@ struct SplitMarks {
 
     /// Gives the latest prompts of a log to the test, since later requests are what the model will get.
     ///
-    /// A prompt is as old as its first call, and those that the model knows keep their splits.
+    /// A prompt is as old as the first call of it or of a near copy, and those that the model knows keep their splits.
     /// - Parameter chronology: The lines of the rows, the oldest first.
-    mutating func test(onLatestOf rows: [Job.Row], in chronology: [Int], known: KnownRows) {
-        let twins = Dictionary(rows.filter { $0.reference != nil }.map { ($0.line, $0.twin) }) { first, _ in first }
-        let new = chronology.filter { line in twins[line].map { known.split(ofTwin: $0) == nil } == true }.uniqued { twins[$0] }
+    mutating func test(onLatestOf rows: [Job.Row], in chronology: [Int], header: Job.Header, known: KnownRows) {
+        let answered = Dictionary(rows.filter { $0.reference != nil }.map { ($0.line, $0) }) { first, _ in first }
+        let prompts = chronology.compactMap { answered[$0] }.uniqued(on: \.twin)
+        let firsts = CopyGroups(prompts.map { [$0] }, in: header).firsts(among: Array(prompts.indices)).map { prompts[$0] }
+        let new = (firsts.count >= JobSplits.fewestRows ? firsts : prompts).filter { known.split(ofTwin: $0.twin) == nil }.map(\.line)
         let count = min(JobSplits.sizes(of: new.count).sealed, new.count / 5)
         for line in new.suffix(count) { stated[line] = .sealed }
         if count > 0 { notes.append("the latest \(counted(count, "different prompt")) are the test") }
