@@ -61,7 +61,9 @@ struct ContinuationTests {
         request.from = first.id
         let second = try await request.run(in: store, environment: environment)
         let groups = try #require(second.groups)
-        #expect(second.headline == "Better than the earlier result on rows it had never seen" && second.from == first.runID)
+        #expect(
+            second.isProved == true && second.headline.lowercased().contains("better than the earlier result") && second.from == first.runID
+        )
         #expect(groups.map(\.name) == ["old rows", "new rows", "old labels", "new labels"] && groups.map(\.after.n) == [40, 24, 40, 24])
         #expect(groups.allSatisfy { $0.after.accuracy.value > 0.9 }, "\(second.text())")
         #expect(groups[0].before.accuracy == first.after.accuracy && groups[1].before.accuracy.value == 0)

@@ -36,7 +36,7 @@ struct ImprovementTests {
     @Test("learns labels within its time, repeats from its record, and answers a file")
     func labels() async throws {
         let store = try scratch.store(), result = try await request().run(in: store, environment: environment())
-        #expect(result.headline.hasPrefix("Better") && result.after.accuracy.value > 0.9 && result.after.n == 40, "\(result.text())")
+        #expect(result.isProved == true && result.after.accuracy.value > 0.9 && result.after.n == 40, "\(result.text())")
         #expect(result.seconds.total <= 1.15 * 40 && result.seconds.evaluate <= 0.2 * 40)
         #expect(result.baselines.map(\.name) == ["commonest answer", "linear model on words", "nearest neighbour"])
         #expect(result.parts.count == 2)
@@ -104,7 +104,7 @@ struct ImprovementTests {
         #expect(await refusal { _ = try await early.run(in: store, environment: environment()) }.contains("is not finished"))
         let first = try #require(try ImprovementFolder(named: "last", in: store).record().stages.first).summary
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment())
-        #expect(result.stages.first == first && result.headline.hasPrefix("Better"))
+        #expect(result.stages.first == first && result.isProved == true)
         #expect(try await ImprovementRequest.resume(result.id, in: store, environment: environment()) == result)
 
         let rows = try scratch.write("new.jsonl", (0..<300).map { #"{"text": "\#($0) + 2", "n": 1.50}"# })
@@ -138,7 +138,7 @@ struct ImprovementTests {
         let rows = (0..<300).map { #"{"prompt":"\#($0) + 1","chosen":"q z","rejected":"= \#($0 + 1)"}"# }
         let request = ImprovementRequest(file: try scratch.write("pairs.jsonl", rows), seconds: 15, model: "seedling")
         let result = try await request.run(in: try scratch.store(), environment: environment())
-        #expect(result.kind == "preferences" && result.headline.hasPrefix("Better") && result.calibrationError == nil, "\(result.text())")
+        #expect(result.kind == "preferences" && result.isProved == true && result.calibrationError == nil, "\(result.text())")
 
         var next = ImprovementRequest(
             file: try scratch.write("more.jsonl", rows.map { $0.replacing(" + 1", with: " + 0 + 1") }), seconds: 15)

@@ -31,7 +31,7 @@ struct NoteImprovementTests {
         try await endpoint.serving { model in
             let environment = RunEnvironment { text in told.withLock { $0.append((endpoint.calls.count, text)) } }
             let result = try await request(model).run(in: store, environment: environment)
-            #expect(result.after.accuracy.value == 1 && result.before.accuracy.value == 0 && result.headline.hasPrefix("Better"))
+            #expect(result.after.accuracy.value == 1 && result.before.accuracy.value == 0 && result.isProved == true)
             #expect(result.stages[0].source == "verified examples" && result.stages[0].isPromoted && result.suspects.isEmpty)
             #expect(result.budget?.calls == endpoint.calls.count && result.budget?.tokens == endpoint.tokens)
             #expect(told.withLock { $0.contains { $0.calls == 0 && $0.text.contains("3000 calls") } })

@@ -45,7 +45,7 @@ struct PredictorContestTests {
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment())
         #expect(result.winner != nil && result.runID.isEmpty && result.stages.isEmpty)
         #expect(result.after.n == result.testRows && result.after.accuracy.value == 1)
-        #expect(result.headline.hasPrefix("Better than the commonest answer") && result.isProved == true, "\(result.text())")
+        #expect(result.headline.lowercased().contains("better than the commonest answer") && result.isProved == true, "\(result.text())")
         #expect(result.trials?.first?.value == 1 && !result.text().contains("repeat the stages"))
 
         var next = try request(["cold", "warm"])
@@ -59,7 +59,7 @@ struct PredictorContestTests {
         _ = try store.winner(named: result.id)?.export(to: export, cores: environment().cores)
         next.from = export.path
         let refusal = await #expect(throws: BadInput.self) { try await next.run(in: store, environment: environment()) }
-        #expect(refusal?.description.contains("no training row has the label 'lx'") == true)
+        #expect(refusal?.description.contains("no row has the label 'lx'") == true)
     }
 
     @Test("of improvements within one second the later is the last, and a changed weight is found")

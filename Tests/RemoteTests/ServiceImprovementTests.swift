@@ -67,7 +67,7 @@ struct ServiceImprovementTests {
                     corrected.after.accuracy.value == 1 && corrected.groups?.map(\.before.accuracy.value) == [1, 0], "\(corrected.text())")
                 return result
             }
-            #expect(result.stages.map(\.recipe) == ["sft"] && result.headline.hasPrefix("Better"), "\(result.text())")
+            #expect(result.stages.map(\.recipe) == ["sft"] && result.isProved == true, "\(result.text())")
             #expect(result.after.accuracy.value == 1 && result.before.accuracy.value < 0.6)
             let answered = try String(contentsOf: output, encoding: .utf8).split(whereSeparator: \.isNewline).dropFirst()
             #expect(answered.count == 160 && answered.map { $0.split(separator: ",") }.allSatisfy { $0[1] == $0[2] })

@@ -28,7 +28,7 @@ package struct SureRule: Sendable, Hashable, Codable {
     package var warning: String? {
         guard threshold != nil, hasFairTest != true else { return nil }
         return "warning: 'sure' may promise too much, since an earlier release split these rows: its test left out rare labels and "
-            + "counted near duplicates; to certify anew, run 'autodidact improve --sure' on the file without --from"
+            + "counted near duplicates; to certify anew, run improve --sure on the file again, without --from"
     }
 
     /// Whether a question, with its response and its embedding, is like the rows of the job.

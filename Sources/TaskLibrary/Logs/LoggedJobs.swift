@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// Tells the jobs in one log apart by their tools, their response formats, their system messages, and the openings of their users' messages.
+/// Tells the jobs in one log apart by their tools, response formats and system messages, and by the openings of their users' messages.
 enum LoggedJobs {
     /// The share of their words that the system messages of one job have in common, as its versions do.
     private static let leastOverlap = 0.6
