@@ -56,18 +56,21 @@ struct AddedColumns {
     }
 }
 
+extension RowAnswer {
+    init(_ found: Prediction) {
+        self.init(
+            response: found.response, confidence: found.confidence, probability: found.confidence, probabilities: found.probabilities,
+            isInputTruncated: found.isTruncated, embedding: found.embedding)
+    }
+}
+
 extension Predictor {
     /// The answer to each prompt that is not absent; equal prompts are answered once.
     func rowAnswers(to prompts: [AskedConversation?]) async throws -> [RowAnswer?] {
         let texts: [String?] = prompts.map { prompt in prompt.map { codec.prompt(in: $0) } }
         let distinct: [String] = texts.compactMap { $0 }.uniqued()
         guard !distinct.isEmpty else { return prompts.map { _ in nil } }
-        var answers: [String: RowAnswer] = [:]
-        for (text, found) in zip(distinct, try await predictions(for: distinct)) {
-            answers[text] = RowAnswer(
-                response: found.response, confidence: found.confidence, probability: found.confidence, probabilities: found.probabilities,
-                isInputTruncated: found.isTruncated, embedding: found.embedding)
-        }
+        let answers = Dictionary(uniqueKeysWithValues: zip(distinct, try await predictions(for: distinct).map { RowAnswer($0) }))
         return texts.map { text in text.flatMap { answers[$0] } }
     }
 }

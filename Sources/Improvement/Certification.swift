@@ -12,16 +12,16 @@ struct Certification {
     let figures: ImprovementResult.Sure
 
     /// - Parameter hasFairTest: Whether the splits are free of the faults of earlier releases.
-    init(accuracy: Double, risk: Double?, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) async throws {
-        let validation = try await Self.answers(in: measured.heldOut, by: measured.predictor?.predictor)
-        let test = try await Self.answers(in: measured.after, by: measured.predictor?.predictor)
+    init(accuracy: Double, risk: Double?, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) {
+        let validation = Self.answers(in: measured.heldOut, of: measured)
+        let test = Self.answers(in: measured.after, of: measured)
         let novelty = NoveltyCheck(
             training: job.rows.filter { $0.split == .train }.map(\.prompt), validation: job.answered(.heldOut).map(\.prompt))
         let meaning = MeaningCheck(validation: validation.compactMap { $0?.embedding })
         var rule = SureRule(accuracy: accuracy, novelty: novelty, meaning: meaning, hasFairTest: hasFairTest)
         func samples(_ episodes: [Episode], _ answers: [RowAnswer?]) -> [LearnThenTest.Sample] {
             zip(episodes, answers).map { episode, answer in
-                let confidence = answer.flatMap { rule.probability(of: $0, to: Self.question(in: episode)) }
+                let confidence = answer.flatMap { rule.probability(of: $0, to: FinalTest.question(of: episode.problem)) }
                 return LearnThenTest.Sample(confidence: confidence, isRight: episode.verdict.isCorrect)
             }
         }
@@ -33,19 +33,13 @@ struct Certification {
     }
 
     /// The answers of some episodes as `apply` and `serve` have them, so that the rule which is tested is the one that is used.
-    private static func answers(in episodes: [Episode], by predictor: Predictor?) async throws -> [RowAnswer?] {
-        guard let predictor else {
-            return episodes.map { episode in
-                let answer = RowAnswer(
-                    response: episode.response, probability: exp(episode.logprob), isTruncated: episode.stopReason == .length)
-                return episode.sampledTokens > 0 ? answer : nil
-            }
+    private static func answers(in episodes: [Episode], of measured: FinalTest.Measurement) -> [RowAnswer?] {
+        if measured.predictor != nil { return episodes.map { measured.predicted[$0.problem.id] } }
+        return episodes.map { episode in
+            let answer = RowAnswer(
+                response: episode.response, probability: exp(episode.logprob), isTruncated: episode.stopReason == .length)
+            return episode.sampledTokens > 0 ? answer : nil
         }
-        return try await predictor.rowAnswers(to: episodes.map(question))
-    }
-
-    private static func question(in episode: Episode) -> AskedConversation {
-        episode.problem.conversation ?? AskedConversation([ConversationTurn(.user, episode.problem.prompt)])
     }
 
     /// Refuses a job whose answers are not right or wrong or have no probability, and returns a warning if its test is too small.

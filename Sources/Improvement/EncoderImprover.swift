@@ -57,7 +57,7 @@ struct EncoderImprover {
         let contest = PredictorContest(open: open)
         try await contest.search(with: encoders)
         let limit = open.record.request.seconds
-        guard let winner = try contest.best()?.caching else {
+        guard let winner = try contest.best() else {
             throw BadInput("\(Figures.seconds(limit)) is too little for an encoder to learn from these rows; start anew with more --time")
         }
         let ending = "no further trial promised a gain in the time that was left"

@@ -2,6 +2,7 @@ import Autodidact
 import Composition
 import Foundation
 import Predictors
+import TaskLibrary
 import Texts
 
 /// The one reading of the test rows, by the improved model and by its start, and the calibration of confidence on held-out rows.
@@ -24,15 +25,14 @@ struct FinalTest {
     /// Puts that model's weights in the place of the improved ones; nil if it has its own.
     var undoSelfTeaching: (() async throws -> Void)?
 
-    /// A predictor with the facts that a result states.
+    /// The facts about a predictor that a result states.
     struct TestedPredictor {
-        let predictor: Predictor
-        var name: String { predictor.name }
+        let name: String
         /// Whether it is that of the continued result.
         let isEarlier: Bool
 
         init(_ predictor: Predictor, earlier: Predictor?) {
-            self.predictor = predictor
+            name = predictor.name
             isEarlier = predictor.identity == earlier?.identity
         }
     }
@@ -75,6 +75,8 @@ struct FinalTest {
         /// Whether the model is behind an API, which gives no logprobs and cannot be held to labels.
         let isAtEndpoint: Bool
         let predictor: TestedPredictor?
+        /// The predictor's answers to the rows of `after` and `heldOut`, by the problem's id; empty unless the test certifies.
+        let predicted: [String: RowAnswer]
     }
 
     /// The rows that are answered however short the time is.
@@ -99,8 +101,9 @@ struct FinalTest {
             }
 
         let tested = try improved.problems(.sealed, atMost: CountLimits.items)
+        var predicted: [String: RowAnswer] = [:]
         let blocks = try await inBlocks(tested, "testing", share: predictor == nil ? plan.testShare : nil) { problems in
-            let after = try await improved.episodes(on: problems)
+            let after = try await episodes(on: problems, keeping: &predicted)
             var before = after.map(Self.wrongIfUnscorable)
             if case .interleaved(let answers) = start { before = try await answers.episodes(on: problems) }
             return (after: after, before: before, unconstrained: isConstrained ? try await improved.withoutConstraint(after) : [])
@@ -119,7 +122,7 @@ struct FinalTest {
 
         let calibration = Calibration(of: calibrating, in: family)
         if certifies && predictor != nil {
-            calibrating = try await improved.episodes(on: try improved.problems(.heldOut, atMost: CountLimits.items))
+            calibrating = try await episodes(on: try improved.problems(.heldOut, atMost: CountLimits.items), keeping: &predicted)
         }
 
         var untaught: [Episode] = []
@@ -142,8 +145,23 @@ struct FinalTest {
             after: played.map(Self.wrongIfUnscorable), before: before, givenAlone: untaught.map(Self.wrongIfUnscorable),
             heldOut: calibrating, calibration: calibration,
             unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
-            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint, predictor: predictor
-        )
+            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint,
+            predictor: predictor, predicted: predicted)
+    }
+
+    /// The improved model's episodes; if the test certifies, a predictor's answers are also kept as `apply` and `serve` have them.
+    private func episodes(on problems: [Problem], keeping predicted: inout [String: RowAnswer]) async throws -> [Episode] {
+        guard certifies, var policy = improved.policy as? PredictorPolicy else { return try await improved.episodes(on: problems) }
+        let prompts: [String] = problems.map { policy.predictor.codec.prompt(in: Self.question(of: $0)) }
+        let predictions = try await policy.predictor.predictions(for: prompts)
+        for (problem, prediction) in zip(problems, predictions) { predicted[problem.id] = RowAnswer(prediction) }
+        policy.known = Dictionary(zip(prompts, predictions)) { first, _ in first }
+        return try await GreedyAnswers(family: improved.family, policy: policy, isUnconstrained: true).episodes(on: problems)
+    }
+
+    /// A problem as a client would ask it.
+    static func question(of problem: Problem) -> AskedConversation {
+        problem.conversation ?? AskedConversation([ConversationTurn(.user, problem.prompt)])
     }
 
     /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.

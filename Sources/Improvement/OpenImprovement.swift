@@ -250,7 +250,7 @@ final class OpenImprovement {
         result.id = record.id
         result.isAgreement = record.header.isLog
         if let accuracy = record.request.sure {
-            let certification = try await Certification(
+            let certification = Certification(
                 accuracy: accuracy, risk: record.request.sureRisk, of: measured, on: job.job, hasFairTest: record.hasFairTest == true)
             if let warning = certification.rule.warning { environment.notify(warning) }
             record.sure = certification.rule

@@ -159,7 +159,7 @@ struct PredictorContest {
     func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double) async throws
         -> (winner: Predictor?, heldOut: [Episode])
     {
-        guard let predictor = try best()?.caching else { return (nil, []) }
+        guard let predictor = try best() else { return (nil, []) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
         let scoring = JobScoring(open.record.header)
         var own = problems.prefix { known($0) != nil }.compactMap(known)

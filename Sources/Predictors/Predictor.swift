@@ -3,7 +3,6 @@ import Dispatch
 import Embeddings
 package import Foundation
 import LanguageModel
-import Synchronization
 package import TaskLibrary
 package import Tensors
 import Texts
@@ -63,17 +62,6 @@ package struct Predictor: Sendable {
     private let cores: Cores
     /// Predictions take whole cores, so they stay off the threads of Swift's tasks.
     private let queue = DispatchQueue(label: "autodidact.predictor")
-    /// The answers so far; nil if it keeps none.
-    private var cache: Cache?
-
-    private final class Cache: Sendable { let predictions = Mutex<[String: Prediction]>([:]) }
-
-    /// The same predictor, which computes the answer to each prompt only once.
-    package var caching: Predictor {
-        var copy = self
-        copy.cache = Cache()
-        return copy
-    }
 
     /// The kind of model, such as `fine-tuned encoder`.
     package var name: String { card.name }
@@ -98,16 +86,6 @@ package struct Predictor: Sendable {
     ///
     /// - Throws: `CancellationError`, or `JobError` if the weights overflow.
     package func predictions(for prompts: [String]) async throws -> [Prediction] {
-        guard let cache else { return try await computed(for: prompts) }
-        let new = cache.predictions.withLock { known in prompts.filter { known[$0] == nil } }
-        let found = try await computed(for: new)
-        return cache.predictions.withLock { known in
-            known.merge(zip(new, found)) { first, _ in first }
-            return prompts.compactMap { known[$0] }
-        }
-    }
-
-    private func computed(for prompts: [String]) async throws -> [Prediction] {
         var predictions: [Prediction] = []
         while predictions.count < prompts.count {
             try Task.checkCancellation()

@@ -10,6 +10,8 @@ import Texts
 /// a score has none.
 package struct PredictorPolicy: ConstrainedPolicy {
     package let predictor: Predictor
+    /// The predictions that the caller has already, by their prompts.
+    package var known: [String: Prediction] = [:]
     /// The system messages that were not part of the prompts from which the predictor learned.
     private let sharedMessages: [String]
 
@@ -40,7 +42,9 @@ package struct PredictorPolicy: ConstrainedPolicy {
     }
 
     package func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
-        let predictions = try await predictor.predictions(for: requests.map { decode($0.prompt) })
+        let prompts: [String] = requests.map { decode($0.prompt) }
+        var computed = try await predictor.predictions(for: prompts.filter { known[$0] == nil })[...]
+        let predictions: [Prediction] = prompts.map { known[$0] ?? computed.removeFirst() }
         return zip(requests, predictions).map { request, prediction in Array(repeating: completion(of: prediction), count: request.count) }
     }
 
