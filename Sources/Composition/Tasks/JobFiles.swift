@@ -67,5 +67,5 @@ package struct JobFiles: Sendable, Codable {
     }
 
     /// The file that a row of a split is in.
-    package func place(of row: Job.Row) -> String { "\(row.file ?? (row.split == .sealed ? test : nil) ?? rows):\(row.line)" }
+    package func place(of row: Job.Row) -> String { "\(row.fileName(main: rows, test: test)):\(row.line)" }
 }

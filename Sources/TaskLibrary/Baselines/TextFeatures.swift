@@ -135,11 +135,10 @@ private struct Terms {
     private(set) var isCut = false
 
     private static let space: UInt32 = 0x20
-    private static let seed: UInt64 = 0xCBF2_9CE4_8422_2325
 
     init(of text: String, analyzer: TextFeatures.Analyzer, limit: Int) {
         guard analyzer != .listed else {
-            let hashes = text.utf8.split(separator: UInt8(Self.space)).map { $0.reduce(Self.seed) { Self.mix($0, UInt64($1)) } }
+            let hashes = text.utf8.split(separator: UInt8(Self.space)).map { TermHash.of($0) }
             buckets = Self.distinct(hashes.map { Self.bucket($0) & ~1 })
             return
         }
@@ -148,14 +147,14 @@ private struct Terms {
         var (words, characters) = ([Int32](), [Int32]())
         var (start, previous) = (0, UInt64?.none)
         for end in scalars.indices.dropFirst() where scalars[end] == Self.space && words.count < wordLimit {
-            let word = scalars[start + 1..<end].reduce(Self.seed) { Self.mix($0, UInt64($1)) }
+            let word = TermHash.of(scalars[start + 1..<end])
             words.append(Self.bucket(word) & ~1)
-            if let previous { words.append(Self.bucket(Self.mix(Self.mix(previous, 0), word)) & ~1) }
+            if let previous { words.append(Self.bucket(TermHash.pair(previous, word)) & ~1) }
             // Character n-grams stay within a word and the spaces around it.
             for first in start..<end where characters.count < limit {
-                var hash = Self.mix(Self.seed, UInt64(scalars[first]))
+                var hash = TermHash.mix(TermHash.seed, UInt64(scalars[first]))
                 for last in first + 1...min(first + 4, end) {
-                    hash = Self.mix(hash, UInt64(scalars[last]))
+                    hash = TermHash.mix(hash, UInt64(scalars[last]))
                     characters.append(Self.bucket(hash) | 1)
                 }
             }
@@ -190,11 +189,6 @@ private struct Terms {
         if scalar.isASCII { return 0x61...0x7A ~= scalar.value || 0x30...0x39 ~= scalar.value }
         let properties = scalar.properties
         return !properties.isIdeographic && (properties.isAlphabetic || properties.isGraphemeExtend || properties.numericType != nil)
-    }
-
-    private static func mix(_ hash: UInt64, _ value: UInt64) -> UInt64 {
-        let product = (hash ^ value) &* 0x9E37_79B9_7F4A_7C15
-        return product ^ product >> 29
     }
 
     private static func bucket(_ hash: UInt64) -> Int32 { Int32(truncatingIfNeeded: hash >> 42) }

@@ -6,7 +6,7 @@ import Texts
 struct CopyGroups {
     /// For each prompt, the index of the first prompt of its group.
     private let groups: [Int]
-    /// For each prompt, a hash of its answer and its words without identifiers; nil if it has no copies.
+    /// For each prompt, a hash of its answer and its words without identifiers; nil if those words also occur with another answer.
     private let wordings: [UInt64?]
 
     /// Groups prompts, each given as the rows of its twins.
@@ -45,10 +45,12 @@ struct CopyGroups {
     /// The number of groups among some prompts.
     func count(among indices: [Int]) -> Int { Set(indices.map { groups[$0] }).count }
 
-    /// For each of the first prompts, the one whose split it takes if it has none of its own.
+    /// The leader of each prompt's group; a prompt without a split takes that of its leader.
     ///
-    /// That is a prompt whose split is settled, training first, or else one that may measure.
-    /// - Parameter partsSettled: Whether only prompts without a split follow each other, since the user has marked them for training.
+    /// The leader is a prompt whose split is settled, preferably a training prompt; failing that, one that may be measured on.
+    /// - Parameters:
+    ///   - splits: The settled split of each prompt of the main file, or nil.
+    ///   - partsSettled: Whether a prompt without a split must not follow a settled one, since the user has marked it for training.
     func leaders(settled splits: [Split?], measurable: Set<Int>, partsSettled: Bool) -> [Int] {
         let groups = splits.indices.map { 2 * self.groups[$0] + (partsSettled && splits[$0] != nil ? 1 : 0) }
         func rank(_ index: Int) -> Int {
@@ -62,8 +64,8 @@ struct CopyGroups {
     /// The first of some prompts in each group.
     func firsts(among indices: [Int]) -> [Int] { indices.uniqued { groups[$0] } }
 
-    /// Those of some prompts that have a copy among others, also one that is too frequent for a group.
-    func those(_ indices: [Int], copying others: [Int]) -> [Int] {
+    /// The prompts among `indices` that have a near copy among `others`, including copies too frequent to form a group.
+    func prompts(among indices: [Int], withCopyIn others: [Int]) -> [Int] {
         let taken = Set(others.map { groups[$0] })
         let worded = Set(others.compactMap { wordings[$0] })
         return indices.filter { taken.contains(groups[$0]) || wordings[$0].map(worded.contains) == true }

@@ -207,6 +207,9 @@ package struct Job: Sendable, Hashable {
 
         /// The text that rows have in common if they differ only in case, spacing, punctuation or the system message.
         var twin: String { KnownRows.twin(prompt, conversation) }
+
+        /// The name of the file that the row is from, given those of the job's main file and of its test file.
+        package func fileName(main: String, test: String?) -> String { file ?? (split == .sealed ? test : nil) ?? main }
     }
 
     package var header: Header

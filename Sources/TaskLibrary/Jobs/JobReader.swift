@@ -173,9 +173,7 @@ package struct JobReader {
         let readsColumn = isTrained && !columns.named.map(JobColumns.key).contains(SplitMarks.column)
         var marks = SplitMarks(
             of: sources.filter { answered.contains($0.source.number) }, readsColumn: readsColumn, hasTestFile: tested != nil)
-        if let log = main.log, isTrained, tested == nil {
-            marks.test(onLatestOf: rows, in: log.chronology, header: job.header, known: options.known)
-        }
+        if isTrained && tested == nil { marks.chronology = main.log?.chronology }
         if marks.measure(on: taught), tested == nil {
             job.header.isLog = true
             notes.append("the test rows have the teacher's answers, so the figures state agreement with it; --test measures on your own")
@@ -195,11 +193,7 @@ package struct JobReader {
         }
         let learned = options.isTestOnly && options.verifier == nil ? options.learned : nil
         job.header.codec = learned?.codec ?? AnswerCodec(job)
-        let testFile = testName
-        let place: (Job.Row) -> String = { row in
-            let own: String = row.split == .sealed ? testFile ?? file.name : file.name
-            return "\(row.file ?? own):\(row.line)"
-        }
+        let place = places(in: main.file)
         if !options.areGoals && options.verifier == nil {
             trimEntities(place: place)
             recordTagSpelling(learned: learned?.tagSpelling)
@@ -209,6 +203,11 @@ package struct JobReader {
         // `run`, which has no time limit, samples objects freely.
         let isFree = options.areGoals || job.header.kind == .objects && options.seconds == nil
         job.header.shape = learned != nil || isFree ? learned?.shape : ResponseShape(job)
+    }
+
+    /// A function that names a row's file and line in messages.
+    private func places(in main: RowFile) -> (Job.Row) -> String {
+        { [testName] row in main.unit.place(row.line, in: row.fileName(main: main.name, test: testName)) }
     }
 
     /// Reports the rows that splitting merged or left out, and the labels that it could not test.
@@ -230,9 +229,7 @@ package struct JobReader {
                 "\(counted(splits.testTwins, "test row")) equal a row of \(file.name) but for case, spacing or punctuation; those twins "
                     + "are not trained on")
         }
-        notes += splits.notes { [testName] row in
-            file.unit.place(row.line, in: row.file ?? (row.split == .sealed ? testName : nil) ?? file.name)
-        }
+        notes += splits.notes(place: places(in: file))
         guard isTrained else { return }
         if splits.keepsPassages { notes.append("rows on the same passage stay in one split") }
         if let first = splits.untestedLabels.first {

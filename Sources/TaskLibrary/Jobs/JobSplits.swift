@@ -37,6 +37,8 @@ struct JobSplits {
     private(set) var copies: [Job.Row] = []
     /// The test rows that have a near copy among the training rows.
     private var leaks: [Job.Row] = []
+    /// How many of a log's latest prompts are the test.
+    private var latestTested = 0
 
     /// The fewest equal rows whose answer outvotes that of the last, which is otherwise taken for a correction.
     static let fewestToOutvote = 3
@@ -52,64 +54,20 @@ struct JobSplits {
     ///
     /// - Parameter known: The model's earlier rows, which keep their splits.
     init(_ all: [Job.Row], test: [Job.Row]?, header: Job.Header, marks: SplitMarks, known: KnownRows, purpose: Purpose) {
-        let offered = unique(test ?? [], in: header, notingContradictions: false).filter { $0.reference != nil }
-        var sealed = offered.filter { known.split(ofTwin: $0.twin) != .train }
-        trainedTestRows = offered.count - sealed.count
-        for index in sealed.indices { sealed[index].split = .sealed }
-        let tested = sealed.map(\.twin).tally
-        var groups = Dictionary(grouping: unique(all, in: header, notingContradictions: true), by: \.twin)
-        for (twin, count) in tested where groups.removeValue(forKey: twin) != nil { testTwins += count }
-        var ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)
-        for twins in ordered where !header.isFreeText {
-            // Under another system message, another answer is not a contradiction.
-            for answered in Dictionary(
-                grouping: twins.filter { $0.reference != nil }, by: { $0.conversation.map { JSONLTask.folded($0.transcript) } }
-            ).values {
-                contradictions += answered.filter { !Self.agree($0, answered[0]) }.map { ($0, answered[0]) }
-            }
-        }
-        // A row that another one continues has its answer shown there, so it never measures.
-        let openings = AskedConversation.continued(among: all.map { ($0.prompt, $0.conversation) })
-        var splits = ordered.map { known.isEmpty ? nil : known.split(ofTwin: $0[0].twin) }
-        let hasEarlierSplits = splits.contains(.heldOut)
-        var stated: [String: Split] = [:]
-        for row in all where row.file == nil {
-            if let split = marks.stated[row.line], stated[row.twin] != .sealed { stated[row.twin] = split }
-        }
-        for index in ordered.indices where !stated.isEmpty && splits[index] == nil { splits[index] = stated[ordered[index][0].twin] }
-        let measurable = ordered.indices.filter {
-            ordered[$0].contains { $0.reference != nil }
-                && !ordered[$0].contains { openings.contains($0.prompt) || $0.file == nil && marks.written.contains($0.line) }
-        }
-        let testPrompts = Dictionary(grouping: sealed, by: \.twin).values.sorted { $0[0].line < $1[0].line }
+        let testPrompts = prompts(ofTest: test ?? [], in: header, known: known)
+        let ordered = prompts(of: all, in: header, besides: testPrompts)
         // Questions on one passage share most of their words, and are kept together by that passage.
         let seeksCopies = purpose != .playing && marks.passages.isEmpty
         let alike = seeksCopies ? CopyGroups(ordered + testPrompts, in: header) : CopyGroups(distinct: ordered.count + testPrompts.count)
+        let measurable = Self.measurable(among: ordered, of: all, marks: marks)
         // With fewer different prompts nothing could be measured, so their copies may cross splits.
         let joined = purpose == .testing || alike.count(among: measurable) >= Self.fewestRows ? alike : CopyGroups(distinct: ordered.count)
-        let leaders = joined.leaders(settled: splits, measurable: Set(measurable), partsSettled: marks.isFromColumn)
+        let settled = SettledSplits(of: ordered, among: all, marks: marks, known: known, copies: joined)
+        latestTested = settled.latestTested
+        let leaders = joined.leaders(settled: settled.splits, measurable: Set(measurable), partsSettled: marks.isFromColumn)
+        let units = ordered.indices.map { Self.unit(of: ordered[$0], split: settled.splits[$0], header: header, marks: marks) }
         let answered = measurable.filter { leaders[$0] == $0 }
-        let fresh = answered.filter { splits[$0] == nil }
-        // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
-        let resultsOnly = fresh.filter { ordered[$0].allSatisfy { $0.response == nil } }
-        // If the earlier rows have measured ones of their own, the new rows only add their share.
-        let share = Self.share(of: hasEarlierSplits ? fresh.count : answered.count)
-        func needed(_ split: Split, wanted: Int) -> Int {
-            let kept = answered.count { splits[$0] == split }
-            return max(Self.fewestMeasured - kept, stated.values.contains(split) ? 0 : wanted)
-        }
-        // A stated test may be most of the file, and validation must leave rows for training.
-        let wanted = stated.isEmpty ? share : Self.share(of: fresh.count)
-        let heldOutCount = min(Self.mostHeldOut, needed(.heldOut, wanted: max(wanted, resultsOnly.count / 5)))
-        let sealedCount = test == nil ? min(Self.mostSealed, needed(.sealed, wanted: wanted)) : 0
-        let units = ordered.indices.map { index -> SplitDraw.Unit in
-            let first = ordered[index][0]
-            let passage: String? = first.file == nil ? marks.passages[first.line] : nil
-            let labels: [String] = ordered[index].flatMap { Self.labels(of: $0, in: header) }.uniqued()
-            return SplitDraw.Unit(split: splits[index], labels: labels, passage: passage ?? ContentHash.hexadecimal(of: first.prompt))
-        }
-        let candidates = resultsOnly.count >= 2 * (heldOutCount + sealedCount) ? resultsOnly : fresh
-        let draw = SplitDraw(units, candidates: candidates, heldOut: heldOutCount, sealed: sealedCount)
+        let draw = Self.draw(units, of: ordered, answered: answered, settled: settled, hasTestFile: test != nil)
         keepsPassages = draw.keepsPassages
         let drawn: [Split] = ordered.indices.map { draw.units[$0].split ?? draw.units[leaders[$0]].split ?? .train }
         // Leaders come first, so that they count in place of their copies.
@@ -119,30 +77,94 @@ struct JobSplits {
         if test == nil && purpose != .testing {
             noteLabels(of: joined.firsts(among: ownTest).map { units[$0].labels }, trained: trained.map { units[$0].labels })
         }
-        for (index, split) in drawn.enumerated() {
-            if split != .train { ordered[index].removeAll { $0.reference == nil } }
-            if split == .sealed && test != nil {
-                replacedTestRows += ordered[index].count
-                ordered[index] = []
-            }
-            for twin in ordered[index].indices { ordered[index][twin].split = split }
-        }
-        let fileTest = Array(ordered.count..<ordered.count + testPrompts.count)
-        var prompts = ordered + testPrompts
+        var prompts = placed(ordered, in: drawn, hasTestFile: test != nil) + testPrompts
+        let fileTest = Array(ordered.count..<prompts.count)
         if purpose == .testing && test == nil {
             countOnce(ranked.filter { prompts[$0].allSatisfy { $0.reference != nil } }, of: &prompts, by: alike)
         } else if purpose != .playing {
             countOnce(members[.heldOut] ?? [], of: &prompts, by: joined)
             countOnce(test == nil ? ownTest : fileTest, of: &prompts, by: alike)
-            if purpose == .training { leaks = alike.those(ownTest + fileTest, copying: trained).flatMap { prompts[$0] } }
+            if purpose == .training { leaks = alike.prompts(among: ownTest + fileTest, withCopyIn: trained).flatMap { prompts[$0] } }
         }
         rows = [prompts[..<ordered.count], prompts[ordered.count...]].flatMap { part in part.joined().sorted { $0.line < $1.line } }
-        contradictions.sort { $0.row.line < $1.row.line }
     }
 
-    /// Remarks on near copies, and on labels that only the test has; `place` names a row's file and line.
+    /// The prompts of a test file that the model was not trained on, each as the rows of its twins.
+    private mutating func prompts(ofTest test: [Job.Row], in header: Job.Header, known: KnownRows) -> [[Job.Row]] {
+        let offered = unique(test, in: header, notingContradictions: false).filter { $0.reference != nil }
+        var sealed = offered.filter { known.split(of: $0) != .train }
+        trainedTestRows = offered.count - sealed.count
+        for index in sealed.indices { sealed[index].split = .sealed }
+        return Dictionary(grouping: sealed, by: \.twin).values.sorted { $0[0].line < $1[0].line }
+    }
+
+    /// The prompts of the main file that the test file lacks, each as the rows of its twins, in the order of their hashes.
+    private mutating func prompts(of all: [Job.Row], in header: Job.Header, besides tested: [[Job.Row]]) -> [[Job.Row]] {
+        var groups = Dictionary(grouping: unique(all, in: header, notingContradictions: true), by: \.twin)
+        for twins in tested where groups.removeValue(forKey: twins[0].twin) != nil { testTwins += twins.count }
+        let ordered = groups.map { (order: ContentHash.hexadecimal(of: $0.key), rows: $0.value) }.sorted { $0.order < $1.order }.map(\.rows)
+        for twins in ordered where !header.isFreeText {
+            // Under another system message, another answer is not a contradiction.
+            for answered in Dictionary(
+                grouping: twins.filter { $0.reference != nil }, by: { $0.conversation.map { JSONLTask.folded($0.transcript) } }
+            ).values {
+                contradictions += answered.filter { !Self.agree($0, answered[0]) }.map { ($0, answered[0]) }
+            }
+        }
+        contradictions.sort { $0.row.line < $1.row.line }
+        return ordered
+    }
+
+    /// The prompts that may be measured on: they have an answer that no model wrote, and that no later turn of a chat shows.
+    private static func measurable(among prompts: [[Job.Row]], of all: [Job.Row], marks: SplitMarks) -> [Int] {
+        let openings = AskedConversation.continued(among: all.map { ($0.prompt, $0.conversation) })
+        return prompts.indices.filter {
+            prompts[$0].contains { $0.reference != nil }
+                && !prompts[$0].contains { openings.contains($0.prompt) || $0.file == nil && marks.written.contains($0.line) }
+        }
+    }
+
+    private static func unit(of twins: [Job.Row], split: Split?, header: Job.Header, marks: SplitMarks) -> SplitDraw.Unit {
+        let passage: String? = twins[0].file == nil ? marks.passages[twins[0].line] : nil
+        let labels: [String] = twins.flatMap { Self.labels(of: $0, in: header) }.uniqued()
+        return SplitDraw.Unit(split: split, labels: labels, passage: passage ?? ContentHash.hexadecimal(of: twins[0].prompt))
+    }
+
+    /// Draws the held-out and the sealed prompts that are still needed, from those `answered` whose split is not settled.
+    private static func draw(
+        _ units: [SplitDraw.Unit], of prompts: [[Job.Row]], answered: [Int], settled: SettledSplits, hasTestFile: Bool
+    ) -> SplitDraw {
+        let fresh = answered.filter { settled.splits[$0] == nil }
+        // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
+        let resultsOnly = fresh.filter { prompts[$0].allSatisfy { $0.response == nil } }
+        // Beside earlier validation rows, new rows add only their share. A stated test may be most of the file, and training needs rows too.
+        let wanted = share(of: settled.hasEarlierValidation || !settled.stated.isEmpty ? fresh.count : answered.count)
+        func needed(_ split: Split, wanted: Int) -> Int {
+            max(fewestMeasured - answered.count { settled.splits[$0] == split }, settled.stated.contains(split) ? 0 : wanted)
+        }
+        let heldOut = min(mostHeldOut, needed(.heldOut, wanted: max(wanted, resultsOnly.count / 5)))
+        let sealed = hasTestFile ? 0 : min(mostSealed, needed(.sealed, wanted: wanted))
+        return SplitDraw(
+            units, candidates: resultsOnly.count >= 2 * (heldOut + sealed) ? resultsOnly : fresh, heldOut: heldOut, sealed: sealed)
+    }
+
+    /// The rows of each prompt in its split; measured prompts lose their rows without an answer.
+    private mutating func placed(_ prompts: [[Job.Row]], in splits: [Split], hasTestFile: Bool) -> [[Job.Row]] {
+        var prompts = prompts
+        for (index, split) in splits.enumerated() {
+            if split != .train { prompts[index].removeAll { $0.reference == nil } }
+            if split == .sealed && hasTestFile {
+                replacedTestRows += prompts[index].count
+                prompts[index] = []
+            }
+            for twin in prompts[index].indices { prompts[index][twin].split = split }
+        }
+        return prompts
+    }
+
+    /// Remarks on the test's rows, on near copies, and on labels that only the test has; `place` names a row's file and line.
     func notes(place: (Job.Row) -> String) -> [String] {
-        var notes: [String] = []
+        var notes = latestTested > 0 ? ["the latest \(counted(latestTested, "different prompt")) are the test"] : []
         if let first = copies.min(by: { $0.line < $1.line }) {
             notes.append(
                 "\(counted(copies.count, "near duplicate")) of other measured rows left out, so that each counts once (\(place(first)))")

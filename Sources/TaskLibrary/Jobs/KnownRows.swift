@@ -35,6 +35,8 @@ package struct KnownRows: Sendable, Hashable {
         return all
     }
 
+    func split(of row: Job.Row) -> Split? { isEmpty ? nil : split(ofTwin: row.twin) }
+
     func split(ofTwin twin: String) -> Split? { isEmpty ? nil : splits[Self.digest(ofTwin: twin)] }
 
     /// The text that the prompts of one digest have in common.

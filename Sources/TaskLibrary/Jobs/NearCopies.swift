@@ -28,15 +28,15 @@ struct NearCopies {
         groups = Array(items.indices)
         sizes = items.map { _ in 1 }
         let words = items.map { $0.answer == nil ? [] : PromptTerms.words(in: $0.prompt) }
-        let terms = words.map { PromptTerms.ascending($0 + zip($0, $0.dropFirst()).map(PromptTerms.pair)) }
+        let terms = words.map { PromptTerms.ascending($0 + zip($0, $0.dropFirst()).map(TermHash.pair)) }
         let frequencies = TermFrequencies(terms)
-        let answers: [UInt64?] = items.map { $0.answer?.utf8.reduce(PromptTerms.seed) { PromptTerms.mix($0, UInt64($1)) } }
+        let answers: [UInt64?] = items.map { item in item.answer.map { TermHash.of($0.utf8) } }
         wordings = Self.wordings(of: words, answers: answers)
         var holders: [UInt64: [Int]] = [:]
         for case (let index, let answer?) in answers.enumerated() {
             var hits: [Int: Int] = [:]
             for term in frequencies.rareTerms(among: words[index]).prefix(Self.sketchSize) {
-                let key = PromptTerms.mix(term, answer)
+                let key = TermHash.mix(term, answer)
                 for earlier in holders[key, default: []].suffix(Self.lookBack) { hits[earlier, default: 0] += 1 }
                 holders[key, default: []].append(index)
             }
@@ -53,12 +53,12 @@ struct NearCopies {
     }
 
     private static func wordings(of words: [[UInt64]], answers: [UInt64?]) -> [UInt64?] {
-        let hashes: [UInt64] = words.map { $0.reduce(PromptTerms.seed, PromptTerms.mix) }
+        let hashes: [UInt64] = words.map { TermHash.of($0) }
         var given: [UInt64: Set<UInt64?>] = [:]
         for (hash, answer) in zip(hashes, answers) { given[hash, default: []].insert(answer) }
         return words.indices.map { index in
             guard let answer = answers[index], !words[index].isEmpty, given[hashes[index]]?.count == 1 else { return nil }
-            return PromptTerms.mix(hashes[index], answer)
+            return TermHash.mix(hashes[index], answer)
         }
     }
 
@@ -103,7 +103,7 @@ private struct TermFrequencies {
     /// The rare words of a prompt and its rare pairs of common words, as far as other prompts have them too, in ascending order.
     func rareTerms(among words: [UInt64]) -> [UInt64] {
         func isCommon(_ word: UInt64) -> Bool { counts[place(of: word)] > mostOfRare }
-        let pairs = zip(words, words.dropFirst()).filter { isCommon($0) && isCommon($1) }.map(PromptTerms.pair)
+        let pairs = zip(words, words.dropFirst()).filter { isCommon($0) && isCommon($1) }.map(TermHash.pair)
         return PromptTerms.ascending((words + pairs).filter { 2...mostOfRare ~= Int(counts[place(of: $0)]) })
     }
 
@@ -114,7 +114,6 @@ private struct TermFrequencies {
 
 /// The words and word pairs of a prompt, as hashes.
 private enum PromptTerms {
-    static let seed: UInt64 = 0xCBF2_9CE4_8422_2325
     /// The words that are read at each end of a long prompt.
     private static let mostWords = 500
     /// In a prompt with more identifiers, or fewer other words, the identifiers are its content.
@@ -130,17 +129,10 @@ private enum PromptTerms {
         return words
     }
 
-    static func pair(_ first: UInt64, _ second: UInt64) -> UInt64 { mix(mix(first, 0), second) }
-
     /// The distinct terms in ascending order.
     static func ascending(_ terms: [UInt64]) -> [UInt64] {
         let sorted = terms.sorted()
         return sorted.indices.filter { $0 == 0 || sorted[$0] != sorted[$0 - 1] }.map { sorted[$0] }
-    }
-
-    static func mix(_ hash: UInt64, _ value: UInt64) -> UInt64 {
-        let product = (hash ^ value) &* 0x9E37_79B9_7F4A_7C15
-        return product ^ product >> 29
     }
 
     private static func isIdentifier(_ piece: Substring.UnicodeScalarView) -> Bool {
@@ -159,8 +151,8 @@ private enum PromptTerms {
                 ? "a"..."z" ~= scalar || "0"..."9" ~= scalar : scalar.properties.isAlphabetic || scalar.properties.numericType != nil
             let isAlone = !scalar.isASCII && Wording.isUnspaced(scalar)
             if isLetter {
-                if !isInWord || isAlone { words.append(seed) }
-                words[words.count - 1] = mix(words[words.count - 1], UInt64(scalar.value))
+                if !isInWord || isAlone { words.append(TermHash.seed) }
+                words[words.count - 1] = TermHash.mix(words[words.count - 1], UInt64(scalar.value))
             }
             isInWord = isLetter && !isAlone
         }

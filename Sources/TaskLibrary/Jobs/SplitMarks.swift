@@ -11,6 +11,8 @@ struct SplitMarks {
     private(set) var isFromColumn = false
     /// The digests of the passages that questions are about.
     private(set) var passages: [Int: String] = [:]
+    /// The lines of a log, the oldest first, if its latest prompts are to be the test; later requests are what the model will get.
+    var chronology: [Int]?
     /// Remarks for the user.
     private(set) var notes: [String] = []
 
@@ -24,23 +26,9 @@ struct SplitMarks {
     /// No marks.
     init() {}
 
-    /// Gives the latest prompts of a log to the test, since later requests are what the model will get.
-    ///
-    /// A prompt is as old as the first call of it or of a near copy, and those that the model knows keep their splits.
-    /// - Parameter chronology: The lines of the rows, the oldest first.
-    mutating func test(onLatestOf rows: [Job.Row], in chronology: [Int], header: Job.Header, known: KnownRows) {
-        let answered = Dictionary(rows.filter { $0.reference != nil }.map { ($0.line, $0) }) { first, _ in first }
-        let prompts = chronology.compactMap { answered[$0] }.uniqued(on: \.twin)
-        let firsts = CopyGroups(prompts.map { [$0] }, in: header).firsts(among: Array(prompts.indices)).map { prompts[$0] }
-        let new = (firsts.count >= JobSplits.fewestRows ? firsts : prompts).filter { known.split(ofTwin: $0.twin) == nil }.map(\.line)
-        let count = min(JobSplits.sizes(of: new.count).sealed, new.count / 5)
-        for line in new.suffix(count) { stated[line] = .sealed }
-        if count > 0 { notes.append("the latest \(counted(count, "different prompt")) are the test") }
-    }
-
     /// Gives a teacher's rows their splits, unless the file states its own, and returns whether any of them tests.
     mutating func measure(on taught: [Int: Split]) -> Bool {
-        if stated.isEmpty { stated = taught.filter { $0.value != .train } }
+        if stated.isEmpty && chronology == nil { stated = taught.filter { $0.value != .train } }
         return taught.keys.contains { stated[$0] == .sealed }
     }
 

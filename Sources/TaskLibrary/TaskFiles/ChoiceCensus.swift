@@ -94,7 +94,7 @@ extension JSONLTask {
     /// A note on how numeric answers were mapped to choices; nil if that is unambiguous.
     package var placesNote: String? { doubtfulPlace.map(Self.placesNote(on:)) }
 
-    /// That note, with one of the answers.
+    /// The note that answers such as this one were read as positions that count from 0.
     static func placesNote(on answer: String) -> String {
         "answers such as \(answer) are positions that count from 0, and none is 0 or the number of the choices; if yours count "
             + "from 1, write letters instead"
