@@ -4,8 +4,13 @@ import Texts
 /// The answers of a logged model or a teacher, which are more regular than people's, and whose form programs rely on.
 package struct ModelAnswers {
     private let texts: [String]
+    /// Each different text with its number of uses and its `value(of:)`.
+    private let distinct: [(text: String, count: Int, value: String)]
 
-    package init(_ texts: [String]) { self.texts = texts }
+    package init(_ texts: [String]) {
+        self.texts = texts
+        distinct = texts.tally.map { ($0.key, $0.value, Self.value(of: $0.key)) }
+    }
 
     /// Whether they are short texts of which nine in ten recur, though the model's few calls have not shown each twice.
     package var areLabels: Bool {
@@ -21,7 +26,7 @@ package struct ModelAnswers {
     /// The commonest does not count, since a job that extracts may mostly find nothing.
     package var areObjectLabels: Bool {
         guard areObjects else { return false }
-        let counts = texts.map(Self.value).tally
+        let counts = Dictionary(distinct.map { ($0.value, $0.count) }, uniquingKeysWith: +)
         let others = texts.count - (counts.values.max() ?? 0)
         let hasAmounts = counts.count > 50 && 2 * counts.keys.count { $0.contains(/":"?-?\$?\d/) } > counts.count
         return counts.count > 1 && counts.count <= AnswerSurvey.mostLabels && 10 * counts.values.count { $0 == 1 } <= others
@@ -29,12 +34,12 @@ package struct ModelAnswers {
     }
 
     /// Whether nine in ten are JSON objects.
-    var areObjects: Bool { 10 * texts.count { Self.value(of: $0).hasPrefix("{") } > 9 * texts.count }
+    var areObjects: Bool { mostlyBegin(with: "{") }
 
     /// The commonest spelling of each value, sorted.
     var spellings: [String] {
-        Dictionary(grouping: texts.tally) { Self.value(of: $0.key) }.values
-            .compactMap { $0.max { ($0.value, $1.key) < ($1.value, $0.key) }?.key }.sorted()
+        Dictionary(grouping: distinct, by: \.value).values
+            .compactMap { $0.max { ($0.count, $1.text) < ($1.count, $0.text) }?.text }.sorted()
     }
 
     /// The text that all spellings of a JSON object share, also within a code fence; any other answer as it is.
@@ -44,6 +49,10 @@ package struct ModelAnswers {
             text = String(text.dropFirst(3).dropLast(3).trimmingPrefix("json")).withoutOuterSpace
         }
         return text.hasPrefix("{") ? (try? JSONNode.read(text, keepsNumbers: true))?.text ?? answer : answer
+    }
+
+    private func mostlyBegin(with mark: String) -> Bool {
+        10 * distinct.reduce(0) { $0 + ($1.value.hasPrefix(mark) ? $1.count : 0) } > 9 * texts.count
     }
 
     /// Whether they are many different dates or times, which recur, but come from no fixed set.
