@@ -45,6 +45,11 @@ final class Improver {
         let spent = watch.seconds
         let asking = try await JobAsking(request, for: prepared, environment: environment, pausing: &watch)
         let isContested = request.contestedCodec(of: prepared.job) != nil
+        // An encoder that the user names is checked before the language model is fetched and measured.
+        var named: [EncoderSource]?
+        if isContested && request.embeddings != nil {
+            named = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
+        }
         let cheaper = isContested && request.languageModelOption == nil ? "add --by encoder" : "take a smaller --model"
         let mayChange = request.triesReasoningModel(on: prepared.job, cores: environment.cores.count)
         let name = try await request.fetchModels(environment: environment, mayChange: mayChange, pausing: &watch)
@@ -65,7 +70,11 @@ final class Improver {
                 "\(Figures.seconds(request.seconds)) is too little for model '\(chosen.name)' to learn from these rows "
                     + "and be tested on this machine; give it at least --time \(enough), or \(cheaper)")
         }
-        sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
+        if let named {
+            sources = named
+        } else {
+            sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
+        }
         open = try OpenImprovement(
             request, of: prepared, opened: chosen.task, model: model.trained.model, maximumTokens: chosen.tokenLimit, in: try openStore(),
             host: host, watch: watch)

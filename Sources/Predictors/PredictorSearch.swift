@@ -15,6 +15,15 @@ package struct EncoderSource: Sendable, Hashable {
         self.name = name
         self.folder = folder
     }
+
+    /// Reads all its files, and throws if they are damaged or it cannot learn this kind of job; nil for any kind.
+    package func check(for kind: Target.Kind?) throws { _ = try checkpoint(for: kind) }
+
+    fileprivate func checkpoint(for kind: Target.Kind?) throws -> EncoderCheckpoint {
+        let checkpoint = try EncoderCheckpoint(folder: folder)
+        if kind == .entities || kind == .passage { try checkpoint.requireSupport(for: kind == .entities ? .words : .passage) }
+        return checkpoint
+    }
 }
 
 /// The search for a job's best predictor within a time limit: words, then frozen encoders, then fine-tuned ones while they gain.
@@ -142,7 +151,7 @@ package struct PredictorSearch {
         for encoder in encoders where !isSolved && elapsed() < (encoder == encoders[0] ? 1 : Self.frozenShare) * seconds {
             let checkpoint: EncoderCheckpoint
             do {
-                checkpoint = try supportedCheckpoint(of: encoder)
+                checkpoint = try encoder.checkpoint(for: space.kind)
             } catch  where encoder != encoders[0] {
                 notes.append("\(encoder.name) is left out: \(error)")
                 continue
@@ -159,13 +168,6 @@ package struct PredictorSearch {
         let runs = try fineTune(starts)
         if try !selfTrain() { try lengthenBest(of: runs) }
         return notes
-    }
-
-    /// Reads an encoder, and throws if it cannot learn this kind of job.
-    private func supportedCheckpoint(of encoder: EncoderSource) throws -> EncoderCheckpoint {
-        let checkpoint = try EncoderCheckpoint(folder: encoder.folder)
-        for input in space.inputs(forPairs: examples[0].texts.count > 1) { try checkpoint.requireSupport(for: input) }
-        return checkpoint
     }
 
     /// Whether no model could be shown to be better than the best.

@@ -35,7 +35,10 @@ extension RunEnvironment {
                     failures.append("an encoder at an endpoint cannot be trained or exported; name a folder or a model of the hub")
                     continue
                 }
-                sources.append(EncoderSource(name: name, folder: folder))
+                let source = EncoderSource(name: name, folder: folder)
+                // The search reads an encoder late, or never if the model on words is perfect.
+                if named != nil { try source.check(for: codec.kind) }
+                sources.append(source)
             } catch let error where !(error is CancellationError) {
                 if named != nil { throw BadInput("--embeddings: \(errorMessage(for: error))") }
                 failures.append(errorMessage(for: error))
@@ -45,6 +48,17 @@ extension RunEnvironment {
             notify("note: continuing without \(sources.isEmpty ? "an encoder" : "\(failures.count) of the encoders"): \(first)")
         }
         return sources
+    }
+
+    /// Reads the encoder that `--embeddings` names if it is a folder, and throws `BadInput` if that is missing or damaged.
+    package func checkEncoderFolder(named name: String?) throws {
+        guard let name, name != HashedWordEncoder.name else { return }
+        do {
+            guard case .folder(let folder) = try EncoderName(name, on: try shelf()) else { return }
+            try EncoderSource(name: name, folder: folder).check(for: nil)
+        } catch {
+            throw BadInput("--embeddings: \(errorMessage(for: error))")
+        }
     }
 }
 
