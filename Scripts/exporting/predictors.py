@@ -89,6 +89,7 @@ def main(program: str, export: str, file: str, *columns: str) -> None:
     for member in encoders:
         with tempfile.TemporaryDirectory() as work, torch.no_grad():
             alone = Path(shutil.copytree(export, Path(work, "alone")))
+            (alone / "autodidact.sha256").unlink(missing_ok=True)
             (alone / CARD).write_text(json.dumps(card | {"members": [member | {"weight": 1}]}), encoding="utf-8")
             answered = Path(work, "answered.jsonl")
             subprocess.run([program, "apply", alone, file, "--output", answered], check=True, stdout=subprocess.DEVNULL)

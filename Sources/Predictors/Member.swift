@@ -78,7 +78,7 @@ enum Member: Sendable {
         }
     }
 
-    private static let checksumFile = "SHA256SUMS"
+    static let checksumFile = "SHA256SUMS"
 
     /// The digests of a folder's weights, as `sha256sum` prints them.
     private static func checksums(in folder: URL) throws -> Data {

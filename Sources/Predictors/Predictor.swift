@@ -69,6 +69,18 @@ package struct Predictor: Sendable {
     /// Whether it has learned answers that nobody gave.
     package var isSelfTrained: Bool { card.round != nil }
 
+    /// The folder of each encoder, with the class of sentence-transformers or transformers that loads it.
+    package var pythonClasses: [(folder: String, name: String)] {
+        card.members.compactMap { entry -> (folder: String, name: String)? in
+            switch entry.input {
+            case nil: nil
+            case .sentence?, .similarity?: (entry.folder, "SentenceTransformer")
+            case .words?: (entry.folder, "AutoModelForTokenClassification")
+            case .passage?: (entry.folder, "AutoModelForQuestionAnswering")
+            }
+        }
+    }
+
     /// A SHA-256 that differs between predictors whose answers may.
     package var identity: String {
         var parts = card.members.map { "\($0.folder) \($0.weight)" } + codec.names + ["\(card.output.threshold) \(card.output.mean)"]

@@ -16,7 +16,7 @@ extension CommandLineTests {
                 #expect(result["runID"] as? String == "")
                 try await Self.checkCommands(on: id, winner: winner, in: place)
                 let files = try FileManager.default.contentsOfDirectory(atPath: place.folder.appendingPathComponent("out").path)
-                #expect(files.sorted() == ["README.md", "autodidact-job.json", "autodidact-rows.json", "predictor"])
+                #expect(files.sorted() == ["README.md", "autodidact-job.json", "autodidact-rows.json", "autodidact.sha256", "predictor"])
 
                 let compared = try await Self.fields(["eval", "--model", "seedling", "--compare", id, "--test", "new.csv"], in: place)
                 let second = try #require(compared["compare"] as? [String: Any])

@@ -58,6 +58,8 @@ package struct Winner: Sendable {
     /// The predictor of an exported folder; nil if it has none.
     init?(exportedTo url: URL) throws {
         let place = url.appendingPathComponent(Self.folderName)
+        // A lost predictor would otherwise leave the language model to answer.
+        try ExportChecksums.verify(in: url)
         guard Predictor.exists(in: place) else { return nil }
         guard let export = try TrainedResult(exportedTo: url), let read = try export.card() else {
             throw BadInput(
@@ -107,6 +109,7 @@ package struct Winner: Sendable {
         let modelRows = try RowDigests.load(from: url)?.rows ?? KnownRows()
         try RowDigests(rows: modelRows.merging(try knownRows())).save(in: url)
         if runID == nil { try card.portable.save(in: url) }
+        try ExportChecksums.write(in: url, files: [JobCard.fileName], predictor: Self.folderName)
         var evidence = "The improvement was not finished, so no test has measured it."
         if case .stored(let stored) = source, let result = stored.result { evidence = result.cardSection }
         let text = """
@@ -114,11 +117,27 @@ package struct Winner: Sendable {
 
             It is in `\(Self.folderName)`. Give the folder that holds this file to Autodidact's `apply`, `eval` or `serve`.
 
-            \(evidence)
+            \(Self.pythonAdvice(for: opened))\(evidence)
 
             """
         try disk.writeAtomically(Data(text.utf8), to: url.appendingPathComponent(runID == nil ? ModelCardFile.fileName : Self.cardName))
         return opened.name
+    }
+
+    /// The paragraphs of a card on loading its encoders in Python; empty if it has none.
+    private static func pythonAdvice(for predictor: Predictor) -> String {
+        let items: [String] = predictor.pythonClasses.map { "- `\(folderName)/\($0.folder)` with `\($0.name)`" }
+        if items.isEmpty { return "" }
+        return """
+            In Python, load:
+
+            \(items.joined(separator: "\n"))
+
+            Do not use `pipeline("text-classification")`: it adds an untrained head, and answers at chance. Remove white space around \
+            a text first. "A predictor in other programs" in Autodidact's `docs/reference/json.md` explains how logits become an answer.
+
+
+            """
     }
 
     /// The error of a command or an option that needs a language model, for a result without one.
