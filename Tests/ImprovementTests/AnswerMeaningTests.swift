@@ -181,6 +181,19 @@ struct AnswerMeaningTests {
         #expect(measure.key == "entityF1" && counts == [1, 2, 2])
     }
 
+    @Test(
+        "a word in a tag is its position only if the order of the tags agrees",
+        arguments: [
+            ("O start_date O end_date", "start_date", "start_date"), ("O date_start O date_end", "date_end", "date_end"),
+            ("O start_date start_date end_date end_date", "end_date", "end_date"), ("O start_date end_date O", "end_date", "E-date"),
+            ("O PER-B PER-M PER-E LOC-S", "PER-E", "E-PER"), ("O PER-E O PER-I PER-E", "PER-E", "E-PER"),
+            ("O PER-E O PER-B PER-I PER-E", "PER-E", "E-PER"),
+        ])
+    func positionsInTypes(row: String, tag: String, usual: String) {
+        let spelling = TagSpelling([row.components(separatedBy: " ")])
+        #expect((spelling?.usual(tag) ?? tag) == usual)
+    }
+
     @Test("a sorted list of numbers is no list of tags")
     func sortedNumbers() async throws {
         let prepared = try await job(text: { "\($0 + 200) \($0) \($0 + 100)" }, { "\"\($0) \($0 + 100) \($0 + 200)\"" })

@@ -182,7 +182,7 @@ struct AnswerSurvey {
         if share({ tags(in: $0).allSatisfy(isTag) }) > 0.9 { return true }
         guard shareOfRows({ tags(in: $0.text).count == IndexedText(question(of: $0)).tokenRanges.count }) > 0.9 else { return false }
         let rows: [[String]] = sample.map { tags(in: $0.text) }
-        guard let spelling = TagSpelling(rows), !areVectors else { return false }
+        guard let spelling = TagSpelling(rows, checksOrder: false), !areVectors else { return false }
         // A sorted list also has a number for each word, but no tag that most words share.
         let usual: [String] = rows.joined().map(spelling.usual)
         return 3 * usual.count(where: { $0 == "O" }) >= usual.count && usual.contains { $0.hasPrefix("B-") }

@@ -26,7 +26,9 @@ struct TagSpelling: Sendable, Hashable, Codable {
     ]
 
     /// Infers the spelling from the tags of rows; nil if it is the usual one, or says nothing about entities.
-    init?(_ rows: [[String]]) {
+    ///
+    /// - Parameter checksOrder: Whether words such as `end` name a position only if the order of the tags agrees.
+    init?(_ rows: [[String]], checksOrder: Bool = true) {
         let all = Array(rows.joined())
         let counts = all.tally
         guard let commonest = all.commonestElement else { return nil }
@@ -46,7 +48,7 @@ struct TagSpelling: Sendable, Hashable, Codable {
         let styles: [Style] = [.prefix, .suffix] + (hasPair ? [Style.joinedPrefix] : [])
         let fitting: Style? = styles.first { style in
             let parsed: Int = typed.filter { Self.usual($0.key, in: style) != nil }.values.reduce(0, +)
-            return 10 * parsed >= 9 * total
+            return 10 * parsed >= 9 * total && (!checksOrder || Self.endsFollowBeginnings(in: rows, style: style))
         }
         let isUsual = fitting == nil || typed.keys.allSatisfy { Self.usual($0, in: fitting ?? .prefix) == nil || TagScheme.hasPrefix($0) }
         if isUsual && (other == "O" || other == "0") { return nil }
@@ -91,6 +93,22 @@ struct TagSpelling: Sendable, Hashable, Codable {
             return letter + "-" + String(tag.dropFirst())
         case .listed(let tags): return tags[tag]
         }
+    }
+
+    /// Whether nearly each last token follows the first of its entity; if not, `start_date` and `end_date` are two types.
+    private static func endsFollowBeginnings(in rows: [[String]], style: Style) -> Bool {
+        let respelled: [[String]] = rows.map { tags in tags.map { usual($0, in: style) ?? "O" } }
+        // In schemes with inner tags or without beginnings, such as IOE, a last token may stand alone.
+        let letters = Set(respelled.joined().compactMap(\.first))
+        guard letters.contains("B"), !letters.contains("I") else { return true }
+        var (ends, following) = (0, 0)
+        for tags in respelled {
+            for (before, tag) in zip(["O"] + tags, tags) where tag.hasPrefix("E-") {
+                ends += 1
+                if before == "B" + String(tag.dropFirst()) { following += 1 }
+            }
+        }
+        return 10 * following >= 9 * ends
     }
 
     /// The usual tags of the numbers that begin and continue entities; a number continues one if it nearly never follows the outside.
