@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Foundation
 import Randomness
 import RunStore
@@ -16,8 +17,23 @@ struct GreedyAnswers {
     /// Whether the policy has not learned the form of the answers.
     var isUntrained = false
 
-    /// The judged answer to each problem.
+    /// The judged answer to each problem; a prompt that leaves no room for a response counts as wrong.
     func episodes(on problems: [Problem]) async throws -> [Episode] {
+        // A harness writes its own prompts.
+        guard family.harness == nil else { return try await sampled(on: problems) }
+        let room = try PromptRoom(of: policy)
+        let fits = try problems.map { try room.tokens(ifExceededBy: $0.question) == nil }
+        let fitting = zip(problems, fits).filter(\.1).map(\.0)
+        var answered = fitting.isEmpty ? [] : try await sampled(on: fitting)[...]
+        return zip(problems, fits).map { problem, fits in
+            if fits { return answered.removeFirst() }
+            let verdict = Verdict.wrong("the prompt does not fit into the model's context of \(policy.contextLength) tokens")
+            let origin = EpisodeOrigin(weightsHash: "", key: 0, member: 0)
+            return Episode(problem: problem, turns: [], response: "", stopReason: .length, verdict: verdict, origin: origin)
+        }
+    }
+
+    private func sampled(on problems: [Problem]) async throws -> [Episode] {
         let usage = usage ?? PolicyUsage(of: family)
         var decoding = isUnconstrained ? Decoding() : Decoding(of: family)
         decoding.expectsMalformed = isUntrained

@@ -13,6 +13,9 @@ public struct RowFields: Sendable, Hashable, Codable {
     public let level: String?
     /// True if each row becomes one user's message, as in the releases before conversations; their runs resume that way.
     package var isFlat: Bool?
+    /// True if numbered choices are read as in earlier releases, whose runs resume that way: a column `choice0` is dropped, and an answer
+    /// that equals a column's number names that column, whatever the other answers are.
+    package var trustsChoiceNumbers: Bool?
 
     /// The default field of the prompt.
     public static let defaultPrompt = "prompt"

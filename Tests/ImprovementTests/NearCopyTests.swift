@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Randomness
+import Reports
 import TaskLibrary
 import Testing
 
@@ -72,6 +73,30 @@ struct NearCopyTests {
         let leaking = prepared.job.answered(.train).count { (55..<60).map { "m\($0)" }.contains(Self.number(of: $0)) }
         #expect(
             prepared.notes.contains { $0.hasPrefix("training has a near duplicate of \(leaking) test rows (") && $0.contains("test.csv") })
+    }
+
+    @Test("a plain task file keeps its splits, and its copies count once in each that is measured", arguments: Change.allCases)
+    func plainFile(change: Change) async throws {
+        let request = TaskRequest(try scratch.write("rows.csv", ["prompt,answer"] + Self.lines(0..<200, by: change)), verifier: "exact")
+        let notes = NoteLog()
+        let (whole, counted) = try await ProgramHost.with(in: notes.environment()) { host in
+            (try OpenedTask(request, programs: host), try await host.task(request))
+        }
+        func messages(_ task: OpenedTask, _ split: Split) throws -> [String] {
+            let problems = try #require(task.rows as? JSONLTask).problems.map(\.problem).filter { $0.split == split }
+            return problems.compactMap { $0.prompt.lowercased().firstMatch(of: /m\d+/).map { String($0.0) } }
+        }
+        #expect(try messages(counted, .train) == messages(whole, .train))
+        for split in [Split.heldOut, .sealed] { #expect(try messages(counted, split).sorted() == Set(messages(whole, split)).sorted()) }
+        #expect(notes.mention("near duplicates of other measured rows left out"))
+    }
+
+    @Test("eval --test counts the copies of a plain task file once")
+    func plainTest() async throws {
+        var request = EvalRequest(model: "seedling")
+        request.task = TaskRequest(nil, verifier: "exact", maximumTokens: 2)
+        request.task.test = try scratch.write("test.csv", ["prompt,answer"] + Self.lines(0..<30))
+        #expect(try await request.run(environment: NoteLog().environment()).summary.n == 30)
     }
 
     @Test("the column 'split' is followed even if it parts copies, which is reported")

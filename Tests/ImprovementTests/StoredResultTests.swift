@@ -50,6 +50,15 @@ struct StoredResultTests {
         #expect(changed.contains("leave --task out"))
     }
 
+    @Test("improve keeps an overlong row in its test, where it counts as wrong")
+    func overlongTestRow() async throws {
+        var request = ImprovementRequest(file: try file("rows.csv", 0..<100), seconds: 10, model: "seedling")
+        request.test = try file("test.csv", 500..<519, adding: [Self.overlong])
+        let result = try await request.run(in: store, environment: environment)
+        #expect(result.after.n == 20 && result.after.accuracy.value <= 0.95, "\(result.text())")
+        #expect(notes.mention("1 test row cannot fit into the model's context"))
+    }
+
     @Test("check lists rare labels")
     func rareLabels() async throws {
         let task = TaskRequest(try file("rows.csv", 0..<100, adding: (200..<203).map { "\($0) - 1,difference" }))

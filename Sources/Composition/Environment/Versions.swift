@@ -33,6 +33,9 @@ package enum Versions {
     /// The key under which a manifest records the digest of the model's chat template.
     package static let template = "template"
 
+    /// The key that a manifest has if numbered choices were read by all answers of their file; see `RowFields.trustsChoiceNumbers`.
+    static let choices = "choices"
+
     /// The versions that a manifest records.
     package static func all(for family: any TaskFamily, template: String?, precision: PrecisionInForce? = nil) -> [String: String] {
         var versions = engineOnly

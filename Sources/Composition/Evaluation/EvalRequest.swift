@@ -211,7 +211,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 opened.pendingJudging?.changeDemand { $0 = nil }
                 opened = try rows.task(of: 0).posed(in: form, programs: programs)
             }
-            let checked: Split? = (task.test != nil || opened.rows is JobTask) ? .heldOut : nil
+            let checked = (task.test != nil || opened.rows is JobTask) ? [Split.heldOut] : Split.allCases
             for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels, in: checked) }
             if let first = models.first {
                 try opened.expectJudges(

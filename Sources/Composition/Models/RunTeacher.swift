@@ -42,7 +42,7 @@ package struct RunTeacher: Sendable {
         let paid = try await policy(settings: settings, endsLines: endsLines, host: host)
         // A run is prompted with its own instruction.
         let instructed = instruction.isEmpty || resolved.run != nil ? paid : InstructedPolicy(wrapped: paid, instruction: instruction)
-        try task.checkPrompts(for: instructed, levels: levels)
+        try task.checkPrompts(for: instructed, levels: levels, in: [.train, .heldOut])
         return instructed
     }
 

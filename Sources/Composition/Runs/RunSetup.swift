@@ -149,6 +149,7 @@ package struct RunSetup: Sendable {
         var inheritsMarks = parent?.manifest.retracts(isBase: false) ?? false
         if case .here(let place) = trained.model, try ModelCardFile.statesRetraction(in: place.folder) { inheritsMarks = true }
         if inheritsMarks { versions[RunManifest.retractionKey] = "inherited" }
+        if composed.task.readsChoices { versions[Versions.choices] = "2" }
         if named != nil && asked.endsLines { versions[RunTeacher.linesKey] = ConversationFormat.lines.name }
         let examples = (trained.policy as? NotedPolicy)?.notebook.knownRows ?? KnownRows()
         let taskFile = try store.keepRows(of: composed, after: reading.known.merging(examples), as: ledger.runID)

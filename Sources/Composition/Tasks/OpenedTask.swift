@@ -18,7 +18,7 @@ package struct OpenedTask: Sendable {
     package internal(set) var prepared: PreparedJob?
     /// The problems that are in other splits than their file gives them.
     private(set) var moved: [Problem.ID: Split] = [:]
-    /// The problems of the file that are left out, because their solutions run out of time.
+    /// The problems of the file that are left out: their solutions run out of time, or a near duplicate is measured in their place.
     private(set) var omitted: [Problem.ID] = []
 
     package init(family: any TaskFamily, file: TaskFile?) { (self.family, self.file) = (family, file) }
@@ -105,8 +105,23 @@ extension OpenedTask {
             try self.init(goals: bytes, path: path, name: file.path, fields: fields, verifier: rows, harness: harness, programs: programs)
             return
         }
-        self.init(try JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows), path: path, fields: fields)
+        var asRecorded = fields
+        if rows.readsChoices && manifest.versions[Versions.choices] == nil { asRecorded.trustsChoiceNumbers = true }
+        let task = try JSONLTask(bytes, file: path, name: file.path, fields: asRecorded, verifier: rows)
+        // A file that a new run would refuse is read differently too.
+        if asRecorded != fields,
+            (try? JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows))?.problems.map(\.problem)
+                != task.problems.map(\.problem)
+        {
+            programs.environment.notify(
+                "warning: the release that began run \(manifest.runID) misread the numbered choices of \(path), and the run keeps that "
+                    + "reading, so its figures are wrong; start a new run")
+        }
+        self.init(task, path: path, fields: fields)
     }
+
+    /// Whether it is a plain file of multiple-choice rows.
+    var readsChoices: Bool { (rows as? JSONLTask)?.rowVerifier.readsChoices == true }
 
     /// A task that was read from a file at `path`, or will be written there.
     package init(_ task: JSONLTask, path: String, fields: RowFields) {
@@ -216,10 +231,10 @@ extension OpenedTask {
 
     /// Refuses prompts that leave no room for a response, and conversations that the model would not get whole.
     ///
-    /// - Parameter split: The only split that is used; nil for all.
-    package func checkPrompts(for policy: any Policy, levels: [Int], in split: Split? = nil) throws {
+    /// - Parameter splits: The splits that are used.
+    package func checkPrompts(for policy: any Policy, levels: [Int], in splits: [Split] = Split.allCases) throws {
         try checkLimit(for: policy)
-        if let first = try overlongPrompts(for: policy, levels: levels, in: split).first {
+        if let first = try overlongPrompts(for: policy, levels: levels, in: splits).first {
             throw BadInput("\(first.fault); leave the row out, or take another model")
         }
     }
@@ -233,7 +248,7 @@ extension OpenedTask {
 
     /// The moves that take prompts without room for a response out of the held-out split; none if no problem would be left.
     func overlongHeldOut(for policy: any Policy, notify: (String) -> Void) throws -> [Problem.ID: Split] {
-        let overlong = try overlongPrompts(for: policy, levels: [], in: .heldOut)
+        let overlong = try overlongPrompts(for: policy, levels: [], in: [.heldOut])
         guard let first = overlong.first, overlong.count != count(.heldOut, levels: []) else { return [:] }
         notify("note: \(counted(overlong.count, "row")) left out that cannot fit into the model's context (\(first.fault))")
         // An evaluation never reads sealed problems, whereas a solver may read training problems.
@@ -242,26 +257,23 @@ extension OpenedTask {
 
     /// A recognised job without the rows that leave no room for a response; nil if it has none, and for other tasks.
     func withoutOverlongRows(for policy: any Policy, notify: (String) -> Void) throws -> OpenedTask? {
-        guard prepared != nil, try !overlongPrompts(for: policy, levels: [], in: nil).isEmpty else { return nil }
+        guard prepared != nil, try !overlongPrompts(for: policy, levels: [], in: Split.allCases).isEmpty else { return nil }
         // A run cuts a response off at the end of the context, so it reserves no room for one.
         return try fitted(to: policy, isAtEndpoint: false, maximumTokens: 0, notify: notify)
     }
 
     /// The prompts that leave no room for a response; throws for a conversation that the model would not get whole.
-    private func overlongPrompts(for policy: any Policy, levels: [Int], in split: Split?) throws -> [(id: Problem.ID, fault: String)] {
+    private func overlongPrompts(for policy: any Policy, levels: [Int], in splits: [Split]) throws -> [(id: Problem.ID, fault: String)] {
         guard let own else { return [] }
         // An agent or an environment writes its own prompts.
         if family.harness?.tools.isEmpty == true { return [] }
-        let frame = try policy.prompt(for: "").count
+        let room = try PromptRoom(of: policy)
         var check = ConversationCheck(policy)
         var overlong: [(id: Problem.ID, fault: String)] = []
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
-            if let split, problem.split != split { continue }
+            if !splits.contains(problem.split) { continue }
             if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
-            // A token stands for at least one byte, so most prompts need not be encoded; twice, since a tokenizer may add some of its own.
-            if frame + 2 * problem.prompt.utf8.count + (problem.conversation?.mostFramingTokens ?? 0) < policy.contextLength { continue }
-            let tokens = try policy.prompt(asking: problem.question).count
-            if tokens < policy.contextLength { continue }
+            guard let tokens = try room.tokens(ifExceededBy: problem.question) else { continue }
             let fault =
                 "\(own.place(of: line)): the prompt has \(tokens) tokens and leaves no room for a response in the "
                 + "\(policy.contextLength) of model '\(policy.name)'"
@@ -350,6 +362,17 @@ extension OpenedTask {
         guard let note = solutions.note(of: own) else { return nil }
         notify("note: " + note)
         return omitting(solutions.unfinished.map(\.id))
+    }
+
+    /// A plain file with one row for each group of near duplicates among its held-out rows, and likewise among its sealed rows.
+    func countingCopiesOnce(notify: (String) -> Void) -> OpenedTask {
+        guard let table = rows as? JSONLTask, family.harness == nil, case let copies = table.measuredCopies, let first = copies.first else {
+            return self
+        }
+        notify(
+            "note: \(counted(copies.count, "near duplicate")) of other measured rows left out, so that each counts once "
+                + "(\(table.place(of: first.line)))")
+        return omitting(copies.map(\.problem.id))
     }
 
     /// The same task without some rows of a plain file.

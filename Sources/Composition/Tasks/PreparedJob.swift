@@ -233,8 +233,11 @@ package struct PreparedJob: Sendable {
     /// - Parameters:
     ///   - maximumTokens: The user's own limit.
     ///   - leavesRoom: Whether responses may be longer than the given answers, since no training teaches the model their form.
+    ///   - keepsTest: Whether test rows stay even if they are too long, and count as wrong then.
     /// - Returns: The most tokens of a response.
-    package mutating func fit(to policy: any Policy, maximumTokens: Int? = nil, leavesRoom: Bool = false) throws -> Int {
+    package mutating func fit(
+        to policy: any Policy, maximumTokens: Int? = nil, leavesRoom: Bool = false, keepsTest: Bool = false
+    ) throws -> Int {
         var check = ConversationCheck(policy)
         let shown = job.header.isPromptedByHarness ? [] : job.rows
         for row in shown {
@@ -264,8 +267,13 @@ package struct PreparedJob: Sendable {
                     + "them, lower --maximum-tokens, or take another --model"
             )
         }
-        notes.append("\(counted(tooLong.count, "row")) left out that \(cause) (\(files.place(of: first)))")
-        let prompts = Set(tooLong.map(\.prompt))
+        let stays: (Job.Row) -> Bool = { keepsTest && $0.split == .sealed && header.kind != .preferences && header.harness == nil }
+        let (kept, dropped) = (tooLong.filter(stays), tooLong.filter { !stays($0) })
+        if let row = dropped.first { notes.append("\(counted(dropped.count, "row")) left out that \(cause) (\(files.place(of: row)))") }
+        if let row = kept.first {
+            notes.append("\(counted(kept.count, "test row")) \(cause) (\(files.place(of: row))); without an answer they count as wrong")
+        }
+        let prompts = Set(dropped.map(\.prompt))
         job.rows.removeAll { prompts.contains($0.prompt) }
         return limit
     }

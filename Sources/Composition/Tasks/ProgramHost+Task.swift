@@ -12,6 +12,7 @@ extension ProgramHost {
     /// A file whose verifier is named or implied is split by hash. Any other is recognised and split as `improve` does.
     package func task(_ request: TaskRequest, for given: TaskReading? = nil) async throws -> OpenedTask {
         try await task(request, for: try given ?? TaskReading(), readBy: { try OpenedTask(request, programs: self) })
+            .countingCopiesOnce(notify: environment.notify)
     }
 
     /// The same with the caller's own reader for a task that needs no recognition.
@@ -47,7 +48,9 @@ extension ProgramHost {
                 choices: named.choices, level: named.level)
         }
         let isJob = reading.learned?.isRecognised == true && asked.isFile
-        let task = isJob ? try await job(asked, for: reading) : try await task(asked, for: reading)
+        let task =
+            isJob
+            ? try await job(asked, for: reading) : try await task(asked, for: reading, readBy: { try OpenedTask(asked, programs: self) })
         let all = task.rowTask?.table.problems.map(\.problem) ?? []
         let offered = all.filter { isAlone || $0.split == .sealed }
         let fresh = Set(offered.filter { given.known.split(of: $0.question) != .train }.map(\.id))
@@ -66,6 +69,7 @@ extension ProgramHost {
             environment.notify("note: \(counted(unanswered, "row")) of \(path) left out without an answer")
         }
         return task.moving(Dictionary(all.map { ($0.id, fresh.contains($0.id) ? Split.heldOut : .train) }) { first, _ in first })
+            .countingCopiesOnce(notify: environment.notify)
     }
 
     /// Reads a file as `improve` does.

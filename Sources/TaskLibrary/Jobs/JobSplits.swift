@@ -137,7 +137,7 @@ struct JobSplits {
         let fresh = answered.filter { settled.splits[$0] == nil }
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
         let resultsOnly = fresh.filter { prompts[$0].allSatisfy { $0.response == nil } }
-        // Beside earlier validation rows, new rows add only their share. A stated test may be most of the file, and training needs rows too.
+        // Beside earlier validation rows, new rows add only their share; so they do beside a stated test, which may be most of the file.
         let wanted = share(of: settled.hasEarlierValidation || !settled.stated.isEmpty ? fresh.count : answered.count)
         func needed(_ split: Split, wanted: Int) -> Int {
             max(fewestMeasured - answered.count { settled.splits[$0] == split }, settled.stated.contains(split) ? 0 : wanted)

@@ -25,7 +25,7 @@ package struct KnownRows: Sendable, Hashable {
     package var isEmpty: Bool { splits.isEmpty }
 
     /// The split of a row; nil if the row is new.
-    package func split(of question: Question) -> Split? { split(ofTwin: Self.twin(question.prompt, question.conversation)) }
+    package func split(of question: Question) -> Split? { split(of: question.prompt, question.conversation) }
 
     /// These rows and later ones.
     package func merging(_ later: KnownRows) -> KnownRows {
@@ -35,7 +35,16 @@ package struct KnownRows: Sendable, Hashable {
         return all
     }
 
-    func split(of row: Job.Row) -> Split? { isEmpty ? nil : split(ofTwin: row.twin) }
+    func split(of row: Job.Row) -> Split? { split(of: row.prompt, row.conversation) }
+
+    private func split(of prompt: String, _ conversation: AskedConversation?) -> Split? {
+        if isEmpty { return nil }
+        if let split = split(ofTwin: Self.twin(prompt, conversation)) { return split }
+        // A model of an earlier release may know the question without its first choice.
+        guard let asked = conversation else { return ChoiceList.withoutFirstChoice(prompt).flatMap { split(ofTwin: Self.twin($0, nil)) } }
+        guard let last = asked.turns.last, let shorter = ChoiceList.withoutFirstChoice(last.text) else { return nil }
+        return split(ofTwin: Self.twin(prompt, AskedConversation(asked.turns.dropLast() + [ConversationTurn(last.speaker, shorter)])))
+    }
 
     func split(ofTwin twin: String) -> Split? { isEmpty ? nil : splits[Self.digest(ofTwin: twin)] }
 

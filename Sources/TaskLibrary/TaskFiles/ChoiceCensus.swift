@@ -12,8 +12,7 @@ struct ChoiceCensus: Sendable {
 
     /// Counts the readings that an answer allows.
     mutating func count(_ answer: JSONNode, among choices: ChoiceList) {
-        // A letter that the row itself gives leaves nothing open, but digits may also be a position or a text.
-        if !answer.isWhole, choices.place(named: answer) != nil { return }
+        if choices.settledPlace(of: answer) != nil { return }
         for reading in choices.readings(of: answer).keys {
             switch answer {
             case .number:

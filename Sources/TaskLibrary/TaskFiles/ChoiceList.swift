@@ -9,14 +9,17 @@ struct ChoiceList: Sendable, Hashable {
     private let numbers: Set<Int>
     /// Whether prompts may list them already.
     private let mayBeShown: Bool
+    /// Whether a label that is a number names its choice, whatever the answers of other rows are.
+    private let trustsNumbers: Bool
 
     private static let most = 26
+    private static let instruction = "Answer with the letter of the right choice."
 
     /// The choices that a value holds; messages call it `field`.
     ///
     /// Read are lists of texts or numbers, of objects with `text` and `label`, lists under these two names (ARC), and texts under letters.
     /// Letters that stand before all texts, as in `A)21`, are left out.
-    init(_ value: JSONNode, field: String, mayBeShown: Bool = false) throws(TaskFileFault) {
+    init(_ value: JSONNode, field: String, mayBeShown: Bool = false, trustsNumbers: Bool = false) throws(TaskFileFault) {
         let value = value.spelled
         var (elements, names) = (value.elements ?? Self.listed(in: value), nil as [JSONNode]?)
         if case .object(let members) = value {
@@ -47,6 +50,7 @@ struct ChoiceList: Sendable, Hashable {
         }
         (self.texts, self.numbers, labels) = (Self.withoutLetters(texts) ?? texts, numbers, names?.map(\.anything))
         self.mayBeShown = mayBeShown
+        self.trustsNumbers = trustsNumbers
     }
 
     /// Splits a text that lists choices after their letters, as in MathQA's `a ) 38 , b ) 27`; empty for any other value.
@@ -75,8 +79,27 @@ struct ChoiceList: Sendable, Hashable {
     /// The prompt with the choices, one a line, and an instruction; a prompt that already lists them is unchanged.
     func question(_ prompt: String) -> String {
         if mayBeShown && isShown(in: prompt) { return prompt }
-        let lines = texts.enumerated().map { "\(Self.letter($0.offset)). \($0.element)" }
-        return ([prompt.withoutOuterSpace] + lines + ["Answer with the letter of the right choice.", ""]).joined(separator: "\n")
+        return Self.question(prompt, listing: texts)
+    }
+
+    private static func question(_ prompt: String, listing texts: [String]) -> String {
+        let lines = texts.enumerated().map { "\(letter($0.offset)). \($0.element)" }
+        return ([prompt.withoutOuterSpace] + lines + [instruction, ""]).joined(separator: "\n")
+    }
+
+    /// A question as earlier releases asked it, which dropped a column `choice0`; nil unless `question(_:)` has listed its choices.
+    static func withoutFirstChoice(_ question: String) -> String? {
+        let ending = "\n" + instruction + "\n"
+        guard question.hasSuffix(ending), let first = question.ranges(of: "\nA. ").last else { return nil }
+        let prompt = String(question[..<first.lowerBound])
+        var rest = question[first.upperBound...].dropLast(ending.count)
+        var texts: [String] = []
+        while texts.count < most - 1, let next = rest.firstRange(of: "\n\(letter(texts.count + 1)). ") {
+            texts.append(String(rest[..<next.lowerBound]))
+            rest = rest[next.upperBound...]
+        }
+        // One column alone was not taken for choices.
+        return texts.count < 2 ? prompt : Self.question(prompt, listing: texts.dropFirst() + [String(rest)])
     }
 
     /// Whether a prompt has the choices, each at the end of a line.
@@ -90,9 +113,9 @@ struct ChoiceList: Sendable, Hashable {
     /// If the answer is ambiguous, `census` decides by the answers of the other rows; if these leave it open, nothing is guessed.
     func letter(ofAnswer answer: JSONNode, field: String, census: ChoiceCensus = ChoiceCensus()) throws(TaskFileFault) -> String {
         let written = answer.anything
-        if !answer.isWhole, let place = place(named: answer) { return Self.letter(place) }
+        if let place = settledPlace(of: answer) { return Self.letter(place) }
         let found = readings(of: answer)
-        if let reading = census.reading(of: answer, among: found, hasNames: labels != nil) { return Self.letter(reading) }
+        if let reading = census.reading(of: answer, among: found, hasNames: labels != nil && !trustsNumbers) { return Self.letter(reading) }
         let letters = Set(found.flatMap(\.value)).sorted().map(Self.letter)
         let shown = String(written.collapsingSpace.prefix(40))
         if letters.count > 1 { throw .ambiguousChoice(value: shown, letters: letters) }
@@ -102,8 +125,11 @@ struct ChoiceList: Sendable, Hashable {
         throw .notAChoice(field: field, value: shown, last: Self.letter(texts.count - 1))
     }
 
+    /// The index of the choice that an answer names beyond doubt: by the row's own letter, since digits may also be a position or a text.
+    func settledPlace(of answer: JSONNode) -> Int? { trustsNumbers || !answer.isWhole ? place(named: answer) : nil }
+
     /// The index of the choice that the row calls by this answer; nil if there is none.
-    func place(named answer: JSONNode) -> Int? { labels?.firstIndex(of: answer.anything.withoutOuterSpace) }
+    private func place(named answer: JSONNode) -> Int? { labels?.firstIndex(of: answer.anything.withoutOuterSpace) }
 
     /// The indices of the choices that an answer may name, for each reading of it.
     func readings(of answer: JSONNode) -> [ChoiceReading: [Int]] {

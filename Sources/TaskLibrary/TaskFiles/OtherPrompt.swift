@@ -95,7 +95,7 @@ enum OtherPrompt {
     }
 
     /// The choices of a row that has no `choices`: options, endings, or columns that are called A, B and so on.
-    static func choices(in members: [String: JSONNode]) -> (field: String, value: JSONNode)? {
+    static func choices(in members: [String: JSONNode], mayCountFromZero: Bool = true) -> (field: String, value: JSONNode)? {
         if members["ctx"] != nil, let endings = members["endings"] { return ("endings", endings) }
         if let options = members["options"] { return ("options", options) }
         let letters = (UInt8(ascii: "A")...UInt8(ascii: "Z")).lazy.map { String(UnicodeScalar($0)) }
@@ -108,7 +108,8 @@ enum OtherPrompt {
         {
             return ("a", .array(small))
         }
-        let first = members.keys.contains { $0.hasSuffix("0") } ? numbered(in: members, by: (0...25).map(String.init)) : nil
+        let hasZero = mayCountFromZero && members.keys.contains { $0.hasSuffix("0") }
+        let first = hasZero ? numbered(in: members, by: (0...25).map(String.init)) : nil
         return numbered(in: members, by: letters.map { $0.lowercased() }) ?? first ?? numbered(in: members, by: (1...26).map(String.init))
     }
 

@@ -65,6 +65,19 @@ extension JSONLTask {
         }
     }
 
+    /// The held-out and sealed problems that repeat an earlier one of their split: a near duplicate with the same answer.
+    ///
+    /// There are none under a user's program, which may judge by any column.
+    package var measuredCopies: [(line: Int, problem: Problem)] {
+        if rowVerifier.card.judge == .program { return [] }
+        let firsts = Dictionary(likenesses.map { ($0.line, $0.earlier) }) { first, _ in first }
+        var counted: Set<[String]> = []
+        return problems.filter { line, problem in
+            problem.split != .train
+                && !counted.insert(["\(firsts[line] ?? line)", problem.split.rawValue, "\(problem.level)", problem.reference]).inserted
+        }
+    }
+
     private static let punctuation = Set(".,;:!?\"'`“”‘’".unicodeScalars)
 
     /// A prompt without the differences that near-duplicates may have; the prompt itself if nothing else would be left.

@@ -114,14 +114,16 @@ extension TaskRow {
         in members: [String: JSONNode], fields: RowFields, verifier: any RowVerifier
     ) throws(TaskFileFault) -> ChoiceList? {
         let field = fields.choices ?? RowFields.defaultChoices
+        let trustsNumbers = fields.trustsChoiceNumbers == true
         if fields.choices != nil || members[field] != nil {
-            let choices = try ChoiceList(try value(at: field, in: members, option: "--choices-field"), field: field)
+            let choices = try ChoiceList(
+                try value(at: field, in: members, option: "--choices-field"), field: field, trustsNumbers: trustsNumbers)
             if !verifier.readsChoices { throw .unread(field: field, verifier: verifier.name) }
             return choices
         }
-        guard verifier.readsChoices, let other = OtherPrompt.choices(in: members) else { return nil }
+        guard verifier.readsChoices, let other = OtherPrompt.choices(in: members, mayCountFromZero: !trustsNumbers) else { return nil }
         // Under other names such a field may hold anything.
-        return try? ChoiceList(other.value, field: other.field, mayBeShown: true)
+        return try? ChoiceList(other.value, field: other.field, mayBeShown: true, trustsNumbers: trustsNumbers)
     }
 
     /// The level of a row: a whole number, as such, as text, or as in `Level 3`; 1 if it states none, as in `Level ?`.
