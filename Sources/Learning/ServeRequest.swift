@@ -210,7 +210,8 @@ public struct ServeRequest: Sendable {
             running.model, longName: name == nil && !isExport ? winner.improvement : nil,
             fingerprint: "fp_\(ContentHash.hexadecimal(of: predictor.identity).prefix(16))", created: Int(clock.secondsSince1970()))
         return try await listen(
-            from: .predictor(policy.served(waiting: limits.waiting)), as: served, running: running, journal: nil, options: options,
+            from: .predictor(policy.served(waiting: limits.waiting, job: winner.header)), as: served, running: running, journal: nil,
+            options: options,
             clock: clock, while: work)
     }
 

@@ -48,7 +48,7 @@ package struct Predictor: Sendable {
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
             // A program that reads only earlier formats would ignore these parts, and answer differently.
             let isRecent = codec.isRecent || output.readsWholeTexts != nil
-            format = isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
+            format = codec.callsTools ? 5 : isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
             self.codec = codec
             self.output = output
@@ -145,8 +145,8 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard 1...4 ~= format else {
-                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 4; use a newer release")
+            guard 1...5 ~= format else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 5; use a newer release")
             }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {

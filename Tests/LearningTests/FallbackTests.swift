@@ -15,13 +15,19 @@ struct FallbackTests {
     private static let system = "Name the weather."
 
     /// Learns a log in which the API says cold to snow and warm to heat.
-    private static func improve(in upstream: Upstream, sure: Double?) async throws {
+    ///
+    /// - Parameters:
+    ///   - more: Further members of each request.
+    ///   - response: Returns the JSON of the response that gives a label.
+    private static func improve(in upstream: Upstream, sure: Double?, _ more: String = "", response: (String) -> String = { "\"\($0)\"" })
+        async throws
+    {
         let lines = (0..<300).map { index -> String in
             let (text, label) = index % 2 == 0 ? ("snow", "cold") : ("heat", "warm")
             let question = "Mail: \(text) on day \(index * 67 % 1_009)"
             let messages =
                 #"[{"role": "system", "content": "\#(system)"}, {"role": "user", "content": "\#(question)"}]"#
-            return #"{"request": {"messages": \#(messages)}, "response": "\#(label)"}"# + "\n"
+            return #"{"request": {"messages": \#(messages)\#(more)}, "response": \#(response(label))}"# + "\n"
         }
         var request = ImprovementRequest(file: try upstream.file("log.jsonl", lines.joined()), seconds: 600)
         request.by = .encoder
@@ -70,6 +76,73 @@ struct FallbackTests {
                 }
                 for _ in 0..<10 { #expect(try await Self.ask(server, "Mail: snow on day") == "fallback: warm") }
                 #expect(try await server.exchange("GET /metrics", "").contains("promise_holds 0"))
+            }
+        }
+    }
+
+    /// The whole text of the first response that the local model gives.
+    private static func local(_ server: RunningServer, _ more: String) async throws -> String {
+        for _ in 0..<20 {
+            let response = try await server.exchange(chat, server.chat("Mail: snow on day", system: system, more))
+            if response.contains(#""answered_by":"local""#) { return response }
+        }
+        return "no local answer"
+    }
+
+    @Test("labels that end at the token limit keep their finish reason, are audited, and need that limit")
+    func cutLabels() async throws {
+        try await Upstream.serving { upstream, model in
+            let limit = #", "max_tokens": 1"#
+            let cut: @Sendable (String) -> (status: Int, body: String) = { Upstream.completion(#""content": "\#($0)""#, finish: "length") }
+            try await Self.improve(in: upstream, sure: 0.9, limit) { cut($0).body }
+            try await upstream.serve("last", { $0.fallback = model }) { server in
+                upstream.reply(cut("cold"))
+                for more in [limit, limit + #", "stream": true"#] {
+                    let response = try await Self.local(server, more)
+                    #expect(response.contains(#""content":"cold""#) && response.contains(#""finish_reason":"length""#), "\(response)")
+                }
+                for more in ["", #", "max_tokens": 5"#] {
+                    #expect(try await Self.ask(server, "Mail: snow on day", more) == "fallback: cold")
+                }
+                upstream.reply(cut("warm"))
+                for _ in 0..<3_000 where !upstream.log.contains("less often than promised") {
+                    _ = try await Self.ask(server, "Mail: snow on day", limit)
+                }
+                #expect(try await server.exchange("GET /metrics", "").contains("promise_holds 0"))
+            }
+            try await ServeRequest(.run("last"), address: ListenAddress(host: "127.0.0.1", port: 0)).run(in: try upstream.store) { server in
+                let response = try await server.exchange(Self.chat, server.chat("Mail: snow on day", system: Self.system, limit))
+                #expect(response.contains(#""finish_reason":"length""#), "\(response)")
+            }
+        }
+    }
+
+    @Test("a label within a forced tool call is served as that call, with and without a fallback")
+    func callLabels() async throws {
+        try await Upstream.serving { upstream, model in
+            let schema = #"{"type": "object", "properties": {"kind": {"type": "string", "enum": ["cold", "warm"]}}, "required": ["kind"]}"#
+            let tools =
+                #", "tools": [{"type": "function", "function": {"name": "sort", "parameters": \#(schema)}}], "#
+                + #""tool_choice": {"type": "function", "function": {"name": "sort"}}"#
+            let call: @Sendable (String) -> (status: Int, body: String) = { label in
+                let function = #"{"name": "sort", "arguments": "{\"kind\":\"\#(label)\"}"}"#
+                return Upstream.completion(#""content": null, "tool_calls": [{"id": "c", "type": "function", "function": \#(function)}]"#)
+            }
+            let expected = #""function":{"arguments":"{\"kind\": \"cold\"}","name":"sort"}"#
+            try await Self.improve(in: upstream, sure: 0.9, tools) { call($0).body }
+            try await upstream.serve("last", { $0.fallback = model }) { server in
+                upstream.reply(call("cold"))
+                for more in [tools, tools + #", "stream": true"#] {
+                    let response = try await Self.local(server, more)
+                    #expect(response.contains(expected) && response.contains(#""finish_reason":"tool_calls""#), "\(response)")
+                }
+                #expect(try await Self.local(server, tools.replacing("warm", with: "mild")) == "no local answer")
+            }
+            try await ServeRequest(.run("last"), address: ListenAddress(host: "127.0.0.1", port: 0)).run(in: try upstream.store) { server in
+                let response = try await server.exchange(Self.chat, server.chat("Mail: snow on day", system: Self.system, tools))
+                #expect(response.contains(expected), "\(response)")
+                let other = server.chat("Mail: snow on day", system: Self.system, tools.replacing("sort", with: "delete"))
+                #expect(try await server.exchange(Self.chat, other).contains("send the tools of the log"))
             }
         }
     }

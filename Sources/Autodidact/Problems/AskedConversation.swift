@@ -74,6 +74,14 @@ extension AskedConversation {
         return (head.filter { !$0.isEmpty } + body).joined(separator: "\n\n")
     }
 
+    /// A transcript without its tools, whose definitions must stand on one line, as those of rows do.
+    package static func withoutTools(_ transcript: String) -> String {
+        var paragraphs = transcript.split(separator: "\n\n", omittingEmptySubsequences: false)
+        guard let place = paragraphs.firstIndex(where: { $0.hasPrefix(#"Tools: [{"type": "function""#) }) else { return transcript }
+        paragraphs.remove(at: place)
+        return paragraphs.joined(separator: "\n\n")
+    }
+
     private static let labels: [ConversationTurn.Speaker: String] = [
         .system: "System", .user: "User", .assistant: "Assistant", .tool: "Tool",
     ]

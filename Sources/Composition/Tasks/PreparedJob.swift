@@ -97,6 +97,7 @@ package struct PreparedJob: Sendable {
         job.header.columns.unread = nil
         job.header.columns.decisive = nil
         job.header.columns.keepsText = nil
+        job.header.dropLoggedLabels()
         if JobMeasure.primary(for: job.header) == nil { job.header.codec = nil }
     }
 

@@ -43,9 +43,9 @@ extension ServeRequest {
 }
 
 extension PredictorPolicy {
-    /// The predictor for a server that queues at most `waiting` prompts.
-    func served(waiting: Int) -> ServedPredictor {
-        ServedPredictor(labels: predictor.codec.names, waiting: waiting) { conversations in
+    /// The predictor of a job, for a server that queues at most `waiting` prompts.
+    func served(waiting: Int, job: Job.Header) -> ServedPredictor {
+        ServedPredictor(labels: predictor.codec.names, waiting: waiting, limit: job.columns.template?.limit) { conversations in
             let prompts: [String] = conversations.map { self.decode(self.prompt(of: $0)) }
             return try await self.predictor.predictions(for: prompts).map {
                 ServedPrediction(

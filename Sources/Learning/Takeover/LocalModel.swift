@@ -57,7 +57,7 @@ struct LocalModel: Sendable {
     func served(as identifier: String, waiting: Int, host: ProgramHost) throws -> Cascade.Model {
         let job = model.card.job
         let verifier = try host.verifier(of: job.kind, database: nil)
-        let answers = ServedPredictor(labels: [], waiting: waiting) { questions in
+        let answers = ServedPredictor(labels: [], waiting: waiting, limit: (origin?.job ?? job).columns.template?.limit) { questions in
             try await model.answers(to: questions).map { answer in
                 var prediction = ServedPrediction(
                     response: answer.response, confidence: answer.confidence, probabilities: [], isInputTruncated: false)

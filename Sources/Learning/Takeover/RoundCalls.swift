@@ -70,7 +70,7 @@ struct RoundCalls {
         // A model keeps its labels as text, and an answer that only one request has may be personal.
         let texts = learned.map(\.answer)
         let given = ModelAnswers(texts)
-        let uses = given.areLabels || given.areObjectLabels ? texts.map(ModelAnswers.value).tally : [:]
+        let uses = given.areLabels || given.areObjectLabels || given.areCallLabels ? texts.map(ModelAnswers.value).tally : [:]
         self.test = test
         training = uses.isEmpty ? Array(learned) : learned.filter { uses[ModelAnswers.value(of: $0.answer)] != 1 }
         self.corrections = training.filter { corrected.contains($0.question) }

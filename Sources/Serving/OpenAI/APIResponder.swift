@@ -171,7 +171,8 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
                     return .forwarded(response)
                 }
                 let started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
-                await options.cascade?.note(reply: started.wholeReply, to: routing?.candidate, at: clock.secondsSince1970())
+                let reply = started.reply.flatMap { $0.stopReason != .length || routing?.candidate?.hasLoggedLimit == true ? $0.text : nil }
+                await options.cascade?.note(reply: reply, to: routing?.candidate, at: clock.secondsSince1970())
                 if routing?.candidate != nil, let usage = started.usage { options.cascade?.note(usage) }
                 return .started(started)
             }

@@ -17,7 +17,7 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
     /// Checks a request against the model; a local model's prompt gets its notes here.
     func plan(_ asked: CompletionRequest, notebook: Notebook?, root: UInt64) throws(APIError) -> CompletionPlan {
         if case .predictor(let predictor) = self {
-            return try CompletionPlan(predicting: asked, mostPrompts: predictor.waiting, root: root)
+            return try CompletionPlan(predicting: asked, with: predictor, root: root)
         }
         guard let engine else { return try CompletionPlan(relaying: asked, root: root) }
         return try CompletionPlan(asked, for: engine, notebook: notebook, root: root)
@@ -129,8 +129,8 @@ struct StartedAnswer: Sendable {
     var solved: SolvedAnswer?
     /// The counts of an upstream API; nil if the server counts the tokens itself.
     var usage: TokenUsage?
-    /// The first choice of an upstream API; nil if it was cut off, and for other sources.
-    var wholeReply: String?
+    /// The first choice of an upstream API; nil for other sources.
+    var reply: (text: String, stopReason: StopReason)?
     /// The texts that a predictor's tokens stand for; nil for a language model.
     var vocabulary: [String]?
     /// Further JSON members of each choice, by its index.

@@ -34,15 +34,28 @@ package actor ServedPredictor {
 
     /// The most prompts that may be queued.
     let waiting: Int
+    /// The token limit of the logged requests that the model has learned; nil if it is not small.
+    let limit: LoggedLimit?
     private let labels: [String]
     private let predict: Predict
     private var queue: [Waiter] = []
     private var isComputing = false
 
-    package init(labels: [String], waiting: Int, predict: @escaping Predict) {
+    package init(labels: [String], waiting: Int, limit: LoggedLimit? = nil, predict: @escaping Predict) {
+        self.limit = limit
         self.labels = labels
         self.waiting = waiting
         self.predict = predict
+    }
+
+    /// Whether its labels are tool calls.
+    nonisolated var callsTools: Bool { labels.first?.hasPrefix(ToolCall.opening) == true }
+
+    /// The reason with which the logged API would end a response; nil if it would give another text under this token limit.
+    nonisolated func ending(of response: String, within tokens: Int?) -> StopReason? {
+        let isCut = limit?.cutLabels.contains(response) == true
+        if limit?.matches(tokens) == true { return isCut ? .length : .endOfText }
+        return !isCut && TokenEstimate.of(response) <= tokens ?? .max ? .endOfText : nil
     }
 
     /// Waits for the whole answer.
@@ -57,7 +70,8 @@ package actor ServedPredictor {
         var started = StartedAnswer(ticket: GenerationTicket(events: events) {})
         started.vocabulary = labels + found.map(\.response)
         for (index, prediction) in found.enumerated() {
-            try Self.check(prediction.response, follows: asked.format)
+            try Self.check(prediction.response, fits: asked)
+            let reason = ending(of: prediction.response, within: asked.maximumTokens) ?? .endOfText
             let chances = prediction.probabilities
             let likeliest = chances.indices.sorted { chances[$0] > chances[$1] }.prefix(asked.alternatives ?? 0)
             let token = GeneratedToken(
@@ -68,7 +82,7 @@ package actor ServedPredictor {
             for sample in 0..<asked.samples {
                 let sequence = index * asked.samples + sample
                 continuation.yield(.token(sequence: sequence, token, text: ""))
-                continuation.yield(.end(sequence: sequence, scanner.hasStopped ? .stopString : .endOfText, text: text))
+                continuation.yield(.end(sequence: sequence, scanner.hasStopped ? .stopString : reason, text: text))
                 started.choiceMembers[sequence] = members(of: prediction, withProbabilities: listsLabels)
             }
         }
@@ -84,10 +98,12 @@ package actor ServedPredictor {
         return members
     }
 
-    private static func check(_ response: String, follows format: CompletionRequest.Format) throws(APIError) {
-        if format == .text { return }
-        var schema = Inquiry.anyObject
-        if case .schema(let given, _) = format { schema = given }
+    private static func check(_ response: String, fits asked: CompletionRequest) throws(APIError) {
+        if let tools = asked.tools, let conversation = asked.conversation {
+            guard let misfit = AnswerShape(of: Inquiry(conversation), required: tools).misfit(response) else { return }
+            throw .invalid("the predictor's answer \(misfit); send the tools of the log", parameter: "tools", code: "invalid_value")
+        }
+        guard let schema = asked.format.schema else { return }
         guard AnswerShape.follows(response, schema) else { throw .needsLanguageModel("response_format") }
     }
 
@@ -126,8 +142,9 @@ extension CompletionPlan {
     /// The plan of a request that a predictor answers.
     ///
     /// - Throws: If the request needs a language model, or has more prompts than may be queued.
-    init(predicting asked: CompletionRequest, mostPrompts: Int, root: UInt64) throws(APIError) {
-        if asked.tools != nil { throw .needsLanguageModel("tools") }
+    init(predicting asked: CompletionRequest, with predictor: ServedPredictor, root: UInt64) throws(APIError) {
+        let mostPrompts = predictor.waiting
+        if asked.tools != nil && !predictor.callsTools { throw .needsLanguageModel("tools") }
         if asked.echoes { throw .needsLanguageModel("echo") }
         if asked.returnsTokenIDs { throw .needsLanguageModel("return_token_ids") }
         if let effort = asked.upstreamEffort, effort != "none" { throw .needsLanguageModel("reasoning_effort") }

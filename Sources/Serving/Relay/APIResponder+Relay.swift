@@ -58,8 +58,9 @@ extension APIResponder {
         var members: [String: JSONNode] = ["model": .string(model.name)]
         if endpoint == .chat { members["system_fingerprint"] = fingerprint.map(JSONNode.string) }
         if options.cascade != nil { members[Cascade.member] = .string(Cascade.Author.fallback.rawValue) }
-        let answer = ForwardedAnswer(
+        var answer = ForwardedAnswer(
             to: request, isResponse: endpoint == .responses, uniquePart: newID(), created: Int(clock.secondsSince1970()), members: members)
+        answer.mayEndAtLimit = audit?.hasLoggedLimit == true
         var forwarding = Forwarding(calls: calls, request: request, answer: answer)
         forwarding.holdsStream = routing?.isAudit == true
         forwarding.began = { [clock] id in

@@ -45,6 +45,10 @@ package final class Cascade: Sendable {
         let model: Model
         let question: AskedConversation
         let prediction: ServedPrediction
+        /// Whether the request has the small token limit of the model's log, so that a reply which ends there is a whole label.
+        let hasLoggedLimit: Bool
+        /// Nil if the answer does not fit the request's token limit.
+        let stopReason: StopReason?
     }
 
     /// The decision on a request.
@@ -183,11 +187,14 @@ package final class Cascade: Sendable {
             }
             return routing(.busy)
         }
-        let candidate = Candidate(model: model, question: question, prediction: prediction)
+        let candidate = Candidate(
+            model: model, question: question, prediction: prediction,
+            hasLoggedLimit: model.answers.limit?.matches(asked.maximumTokens) == true,
+            stopReason: model.answers.ending(of: prediction.response, within: asked.maximumTokens))
         guard prediction.isSure else { return routing(.unsure, candidate) }
         let shape = AnswerShape(of: inquiry, required: asked.tools)
         guard shape.misfit(prediction.response) == nil, !asked.stops.contains(where: prediction.response.contains),
-            TokenEstimate.of(prediction.response) <= asked.maximumTokens ?? .max
+            candidate.stopReason != nil
         else {
             return routing(.otherJob)
         }
@@ -274,7 +281,7 @@ package final class Cascade: Sendable {
 extension StartedAnswer {
     /// A local answer in front of an upstream API, which costs no tokens there.
     init(_ candidate: Cascade.Candidate) {
-        self.init(ticket: .answered([], text: candidate.prediction.response, stopReason: .endOfText, weights: nil))
+        self.init(ticket: .answered([], text: candidate.prediction.response, stopReason: candidate.stopReason ?? .endOfText, weights: nil))
         usage = (0, 0, 0, 0)
         choiceMembers[0] = candidate.prediction.confidence.flatMap { JSONNode(number: String($0)) }.map { ["confidence": $0] }
     }

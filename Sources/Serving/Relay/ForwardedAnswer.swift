@@ -22,6 +22,8 @@ struct ForwardedAnswer: Sendable {
     private(set) var id: String?
     /// Whether the last event of a stream has come.
     private(set) var isComplete = false
+    /// Whether a text that ends at the token limit counts as whole, as the labels of some classifiers do.
+    var mayEndAtLimit = false
     private let uniquePart: String
     private let samples: Int
     private let created: Int
@@ -155,7 +157,7 @@ struct ForwardedAnswer: Sendable {
             }
         }
         if let reason = choice[["finish_reason"]]?.string, !reason.isEmpty {
-            read.isWhole = FinishReason(reason) == .ended
+            read.isWhole = FinishReason(reason) == .ended || mayEndAtLimit && FinishReason(reason) == .length
         } else if choice[["message"]] != nil {
             read.isWhole = true
         }
@@ -165,7 +167,8 @@ struct ForwardedAnswer: Sendable {
     private mutating func read(response: JSONObjectText) {
         id = id ?? response.value(of: "id")?.string.map { "resp_\(uniquePart)_\($0)" }
         guard case .array(let items)? = response.value(of: "output"), !items.isEmpty else { return }
-        var read = Choice(isWhole: response.value(of: "status") == .string("completed"))
+        let isAtLimit = FinishReason(response.value(of: "incomplete_details")?[["reason"]]?.string) == .length
+        var read = Choice(isWhole: response.value(of: "status") == .string("completed") || mayEndAtLimit && isAtLimit)
         for item in items {
             if item[["type"]] == .string("message") { read.text += Self.text(in: item[["content"]]) }
             guard item[["type"]] == .string("function_call") else { continue }

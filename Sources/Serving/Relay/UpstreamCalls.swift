@@ -57,7 +57,7 @@ extension UpstreamCalls {
         for (index, choice) in choices.enumerated() { continuation.yield(.end(sequence: index, choice.stopReason, text: choice.text)) }
         continuation.finish()
         var started = StartedAnswer(ticket: GenerationTicket(events: events) {}, usage: usage)
-        started.wholeReply = choices.first.flatMap { $0.stopReason == .length ? nil : $0.text }
+        started.reply = choices.first
         return started
     }
 }

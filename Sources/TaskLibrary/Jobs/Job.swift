@@ -88,7 +88,10 @@ package struct Job: Sendable, Hashable {
         package var kind: JobKind {
             didSet { autodidactJob = max(kind.format, autodidactJob) }
         }
-        package var columns: JobColumns
+        /// A job with labels that end at the token limit has format 8.
+        package var columns: JobColumns {
+            didSet { if columns.template?.limit?.cutLabels.isEmpty == false { autodidactJob = max(8, autodidactJob) } }
+        }
         /// The only responses that are admitted; empty if any text is.
         package var labels: [String] = []
         /// The SQLite file that queries run on; nil if rows make their own, or the job has no queries.
@@ -124,7 +127,10 @@ package struct Job: Sendable, Hashable {
         var nullMembers: [String]?
         /// The form of the answers for a model with a task head; nil if no such model can give them.
         package var codec: AnswerCodec? {
-            didSet { if codec?.isRecent == true { autodidactJob = max(7, autodidactJob) } }
+            didSet {
+                if codec?.isRecent == true { autodidactJob = max(7, autodidactJob) }
+                if codec?.callsTools == true { autodidactJob = max(8, autodidactJob) }
+            }
         }
         /// The spelling of tags, if it is not the usual one.
         ///
@@ -141,6 +147,14 @@ package struct Job: Sendable, Hashable {
             self.columns = columns
             self.labels = labels
             autodidactJob = kind.format
+        }
+
+        /// Removes the parts of format 8 once no predictor is trained or served, so that the job has its earlier hash.
+        package mutating func dropLoggedLabels() {
+            columns.template?.limit = nil
+            guard autodidactJob == 8 else { return }
+            codec = nil
+            autodidactJob = max(kind.format, keepsColumns == true ? 6 : verifier != nil ? 4 : harness != nil ? 3 : 2)
         }
 
         /// The name of the verifier that judges responses.
@@ -274,12 +288,12 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...7 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...8 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...7 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 7; use a newer release")
+        guard 1...8 ~= header.autodidactJob else {
+            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 8; use a newer release")
         }
     }
 }

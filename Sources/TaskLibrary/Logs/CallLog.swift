@@ -61,6 +61,9 @@ struct CallLog {
                 flaws[error, default: []].append(line)
             }
         }
+        let unfinished = LoggedLimit.unfinished(among: entries.map(\.call), known: choice.template?.limit)
+        for index in unfinished { flaws[.cut, default: []].append(entries[index].line) }
+        entries = entries.indices.filter { !unfinished.contains($0) }.map { entries[$0] }
         // A mask that nearly all requests have may be a part of their instruction.
         if case let masked = entries.filter(\.hasMask), masked.count >= max(1, RequestTemplate.usualCount(among: entries.count)) {
             notes.append("nearly all requests have a mask such as [REDACTED]; if the logged model did not read it, log unmasked texts")
@@ -160,6 +163,12 @@ struct CallLog {
         var template = RequestTemplate(
             of: calls.map(\.conversation), formats: calls.map(\.format), answersInJSON: areObjects, isRemoved: isRemoved)
         if answers.areObjectLabels { template.objectLabels = answers.spellings }
+        template.limit = LoggedLimit(of: calls)
+        if let label = template.limit?.cutLabels.first {
+            notes.append(
+                "answers such as '\(label.shown)' end at the token limit, and count as whole labels; a predictor serves them with the "
+                    + "finish reason 'length'")
+        }
         if areObjects && calls[0].format == .unknown {
             notes.append("the log does not record response formats, so a server cannot notice a changed schema; improve again after one")
         }

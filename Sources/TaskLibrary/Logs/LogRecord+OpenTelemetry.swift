@@ -23,6 +23,7 @@ extension LogRecord {
         let isFailure = status == "2" || status.hasSuffix("ERROR") || attributes.stated("error.type") != nil
         var record = LogRecord(response: attribute("output.messages"), isFailure: isFailure, time: time(in: node), spanID: span)
         record.statesFormat = false
+        record.loggedLimit = attribute("request.max_tokens")
         guard let input = attribute("input.messages") else { return chatOperations.contains(operation ?? "") ? [record] : [] }
         // An agent's span repeats the messages of its calls.
         if operation == "invoke_agent" { return [] }
@@ -59,6 +60,7 @@ extension LogRecord {
             }
             var whole = LogRecord(isFailure: all.contains(where: \.isFailure), time: record.time)
             whole.statesFormat = false
+            whole.loggedLimit = all.lazy.compactMap(\.loggedLimit).first
             guard messages.contains(where: { $0[["content"]] != nil }) else { return (line, whole) }
             whole.request = .object(["messages": .array(messages)])
             whole.response = .object(["choices": .array(choices)])

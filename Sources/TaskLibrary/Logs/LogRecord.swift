@@ -28,6 +28,11 @@ struct LogRecord {
     var isShortened = false
     /// Whether the application itself has written the record, so that a mask in its text is one that the model read.
     var isVerbatim = false
+    /// The request's token limit, if the log has it outside the request.
+    var loggedLimit: JSONNode?
+
+    /// The request's token limit; nil if it has none, or the log does not record it.
+    var tokenLimit: Int? { (Self.limit(in: request) ?? loggedLimit).flatMap { Int($0.anything) } }
 
     var format: RequestedFormat { RequestedFormat(of: request ?? .null, isWhole: statesFormat) }
 
@@ -79,6 +84,7 @@ struct LogRecord {
         var record = LogRecord(
             request: .object(request), response: row.stated("output"), isFailure: row[["level"]] == .string("ERROR"), time: time(in: row))
         record.statesFormat = false
+        record.loggedLimit = limit(in: (row.stated("modelParameters") ?? row.stated("model_parameters"))?.spelled)
         return record
     }
 
@@ -87,11 +93,17 @@ struct LogRecord {
             guard let written = row[[asked]]?.spelled, case let request = written[["body"]]?.spelled ?? written, isRequest(request) else {
                 continue
             }
+            // An empty text is an answer here, and not a sign that the log omits content.
+            let response = row[[answered]].flatMap { $0 == .null ? nil : $0 }
             return LogRecord(
-                request: request, response: row.stated(answered), isFailure: row.stated("error") != nil || row.hasErrorStatus,
+                request: request, response: response, isFailure: row.stated("error") != nil || row.hasErrorStatus,
                 time: time(in: row), isVerbatim: true)
         }
         return nil
+    }
+
+    private static func limit(in parameters: JSONNode?) -> JSONNode? {
+        ["max_completion_tokens", "max_output_tokens", "max_tokens"].lazy.compactMap { parameters?.stated($0) }.first
     }
 
     private static func isRequest(_ body: JSONNode) -> Bool {

@@ -33,12 +33,30 @@ struct LoggedCall {
     let format: RequestedFormat
     /// The answer without reasoning, with its tool calls in the tagged form.
     var reply: String
+    /// As `LogRecord.tokenLimit`.
+    let tokenLimit: Int?
+    /// Whether the answer has ended at that limit, so that only a job of labels can learn it.
+    let isCut: Bool
 
+    /// Reads a call; one that was cut off passes only if its limit may be small.
     init(_ record: LogRecord) throws(Flaw) {
+        do {
+            self = try LoggedCall(record, isCut: false)
+        } catch {
+            guard error == .cut, record.tokenLimit ?? 0 <= LoggedLimit.mostTokens, let call = try? LoggedCall(record, isCut: true) else {
+                throw error
+            }
+            self = call
+        }
+    }
+
+    private init(_ record: LogRecord, isCut: Bool) throws(Flaw) {
+        self.isCut = isCut
+        tokenLimit = record.tokenLimit
         if record.isFailure { throw .failed }
         guard let response = record.response else { throw .redacted }
         if record.isShortened || LogMarks.isCutJSON(response) { throw .shortened }
-        let messages = try Self.messages(inResponse: response)
+        let messages = try Self.messages(inResponse: response, mayBeCut: isCut)
         conversation = try Self.conversation(in: record)
         format = record.format
         let said: String?
@@ -82,20 +100,25 @@ struct LoggedCall {
     }
 
     /// The assistant's messages in the body of a response, or in as much of it as the log has.
-    private static func messages(inResponse written: JSONNode) throws(Flaw) -> [JSONNode] {
+    private static func messages(inResponse written: JSONNode, mayBeCut: Bool) throws(Flaw) -> [JSONNode] {
         var body = written.spelled
         if body.hasErrorStatus { throw .failed }
         if let inner = body[["body"]]?.spelled, body[["status_code"]] ?? inner[["choices"]] ?? inner[["output"]] != nil { body = inner }
         if body[["error", "message"]] != nil { throw .failed }
         if body == .object([:]) && written == body { throw .redacted }
-        if let choices = body[["choices"]]?.elements {
+        // An answer may be JSON with a list of texts named `choices`.
+        if let choices = body[["choices"]]?.elements, choices.allSatisfy({ if case .object = $0 { true } else { false } }) {
             guard let choice = choices.first, let message = choice[["message"]] else { throw .failed }
-            try check(ending: choice[["finish_reason"]], of: message)
+            try check(ending: choice[["finish_reason"]], of: message, mayBeCut: mayBeCut)
             return LoggedMessages.chat(message)
         }
         if let items = body[["output"]]?.elements, body[["object"]] == .string("response") {
-            try check(ending: body[["incomplete_details", "reason"]] ?? body[["status"]], of: body)
-            return try messages(among: items)
+            for ending in [body[["incomplete_details", "reason"]], body[["status"]]] {
+                try check(ending: ending, of: body, mayBeCut: mayBeCut)
+            }
+            // A stream that broke off, or a response in the background.
+            if body[["status"]] == .string("in_progress") { throw .failed }
+            return try messages(among: items, mayBeCut: mayBeCut)
         }
         let items = body.elements ?? [body]
         guard let first = items.first, isOfModel(first) else {
@@ -106,12 +129,13 @@ struct LoggedCall {
             return [.object(["role": .string("assistant"), "content": .string(written.anything)])]
         }
         // Items of a response have a type, and make one answer; messages without one are several choices.
-        return try messages(among: first[["type"]] == nil ? [first] : items)
+        return try messages(among: first[["type"]] == nil ? [first] : items, mayBeCut: mayBeCut)
     }
 
-    private static func messages(among items: [JSONNode]) throws(Flaw) -> [JSONNode] {
+    private static func messages(among items: [JSONNode], mayBeCut: Bool) throws(Flaw) -> [JSONNode] {
         for item in items {
-            try check(ending: item.stated("finish_reason") ?? item.stated("stop_reason") ?? item.stated("status"), of: item)
+            let ending = item.stated("finish_reason") ?? item.stated("stop_reason") ?? item.stated("status")
+            try check(ending: ending, of: item, mayBeCut: mayBeCut)
         }
         return items.flatMap(LoggedMessages.chat)
     }
@@ -123,9 +147,10 @@ struct LoggedCall {
             || ["content", "parts", "tool_calls"].contains { item[[$0]] != nil }
     }
 
-    private static func check(ending: JSONNode?, of message: JSONNode) throws(Flaw) {
+    private static func check(ending: JSONNode?, of message: JSONNode, mayBeCut: Bool) throws(Flaw) {
         let word = ending?.anything.lowercased()
-        if ["incomplete", "pause_turn", "model_context_window_exceeded"].contains(word) || FinishReason(word) == .length { throw .cut }
+        if ["pause_turn", "model_context_window_exceeded"].contains(word) { throw .cut }
+        if !mayBeCut, word == "incomplete" || FinishReason(word) == .length { throw .cut }
         if ["error", "failed", "cancelled", "queued"].contains(word) { throw .failed }
         let hasRefusal = message[["content"]]?.elements?.contains { $0[["type"]] == .string("refusal") } == true
         let refusal = message.stated("refusal") ?? message[["additional_kwargs"]]?.stated("refusal")

@@ -24,13 +24,17 @@ package struct ModelAnswers {
     /// Whether they are labels within JSON, such as `{"category": "billing"}`: short objects of which nine in ten recur.
     ///
     /// The commonest does not count, since a job that extracts may mostly find nothing.
-    package var areObjectLabels: Bool {
-        guard areObjects else { return false }
+    package var areObjectLabels: Bool { areObjects && valuesRecur(upTo: 120) }
+
+    /// Whether they are labels within tool calls, by the same rule.
+    package var areCallLabels: Bool { mostlyBegin(with: ToolCall.opening) && valuesRecur(upTo: 200) }
+
+    private func valuesRecur(upTo longest: Int) -> Bool {
         let counts = Dictionary(distinct.map { ($0.value, $0.count) }, uniquingKeysWith: +)
         let others = texts.count - (counts.values.max() ?? 0)
         let hasAmounts = counts.count > 50 && 2 * counts.keys.count { $0.contains(/":"?-?\$?\d/) } > counts.count
         return counts.count > 1 && counts.count <= AnswerSurvey.mostLabels && 10 * counts.values.count { $0 == 1 } <= others
-            && counts.allSatisfy { $0.value == 1 || $0.key.count <= 120 } && !hasAmounts
+            && counts.allSatisfy { $0.value == 1 || $0.key.count <= longest } && !hasAmounts
     }
 
     /// Whether nine in ten are JSON objects.
@@ -42,9 +46,10 @@ package struct ModelAnswers {
             .compactMap { $0.max { ($0.count, $1.text) < ($1.count, $0.text) }?.text }.sorted()
     }
 
-    /// The text that all spellings of a JSON object share, also within a code fence; any other answer as it is.
+    /// The text that all spellings of a JSON object share, also within a code fence, or those of tool calls; any other answer as it is.
     package static func value(of answer: String) -> String {
         var text = answer.withoutOuterSpace
+        if text.hasSuffix(ToolCall.closing), let calls = ToolCallVerifier.canonicalCalls(in: text) { return calls }
         if text.hasPrefix("```"), text.hasSuffix("```") {
             text = String(text.dropFirst(3).dropLast(3).trimmingPrefix("json")).withoutOuterSpace
         }

@@ -39,6 +39,8 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
     private var conditions: Conditions?
     /// The spelling of each answer, if the answers are labels within JSON.
     var objectLabels: [String]?
+    /// The small token limit of a job of labels; nil if it has none.
+    package internal(set) var limit: LoggedLimit?
 
     /// Text counts as constant if this share of the requests has it, so that a few strays do not hide it.
     private static let constantShare = 0.95
@@ -156,6 +158,9 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
 
     /// Whether an earlier release has made it, and it lets other instructions or definitions of tools pass.
     func admitsOtherInstructions(answersInJSON: Bool) -> Bool { conditions == nil && (hasVaryingSystem || !tools.isEmpty || answersInJSON) }
+
+    /// Whether the requests offer the same few definitions of tools, so that a model need not read them.
+    var hasConstantTools: Bool { conditions?.tools != nil }
 
     /// Whether its system messages have new text in many requests, which an added instruction cannot be told from.
     var hasOpenSystem: Bool { conditions?.variation?.isOpen == true }

@@ -21,7 +21,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
 
     private init?(_ job: Job, leastShare: Double) {
         let rows = job.rows.filter { $0.reference != nil }
-        guard job.header.harness == nil, job.header.verifier == nil, !job.hasTools, !rows.isEmpty,
+        guard job.header.harness == nil, job.header.verifier == nil, !job.hasTools || job.header.kind == .toolCalls, !rows.isEmpty,
             let found = Self.inferred(from: rows, header: job.header, leastShare: leastShare)
         else { return nil }
         form = found.form
@@ -40,6 +40,11 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         }
     }
 
+    /// Whether the labels are tool calls, so that a head does not read the definitions of the tools, which are constant.
+    package var callsTools: Bool {
+        if case .labels(let labels) = form { labels.areCalls == true } else { false }
+    }
+
     /// The labels or entity types; none for scores, and `answer` for passages.
     package var names: [String] {
         switch form {
@@ -56,7 +61,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     /// shift offsets or be taken for one of the two texts.
     package func prompt(in conversation: AskedConversation) -> String {
         guard hasSingleMessages == true, let last = conversation.turns.last(where: { $0.speaker == .user }) else {
-            return conversation.transcript
+            return (callsTools ? AskedConversation(conversation.turns) : conversation).transcript
         }
         if kind == .entities || layout != .whole { return last.text }
         return AskedConversation(conversation.dialogueTurns).transcript
@@ -68,7 +73,8 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     ///
     /// Entities are marked in the text that their offsets refer to, without its invisible marks.
     package func texts(in prompt: String) -> [String] {
-        kind == .entities ? [VisibleText(layout.lastText(in: prompt)).text] : layout.texts(in: prompt)
+        if callsTools { return [AskedConversation.withoutTools(prompt)] }
+        return kind == .entities ? [VisibleText(layout.lastText(in: prompt)).text] : layout.texts(in: prompt)
     }
 
     /// Whether releases before format 7 of job files would misread the codec.
@@ -153,6 +159,9 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         case .labels:
             guard header.labels.count > 1 else { return nil }
             return (.labels(form: LabelForm(labels: header.labels, column: header.columns.answer ?? "")), layout)
+        case .toolCalls:
+            guard header.columns.template?.hasConstantTools == true, let labels = LabelForm(calls: answers) else { return nil }
+            return (.labels(form: labels), .whole)
         case .labelSets:
             guard let labels = LabelForm(sets: answers) else { return nil }
             return (.labels(form: labels), layout)

@@ -1,3 +1,4 @@
+import Autodidact
 import Randomness
 import Texts
 
@@ -21,19 +22,31 @@ struct LabelForm: Sendable, Hashable, Codable {
     let isSingle: Bool
     /// Each label's place on a scale; nil if the labels have no order.
     let levels: [Double]?
+    /// True if the names are tool calls in the tagged form, which are compared by value.
+    let areCalls: Bool?
     private let notation: Notation
     private let keys: [String]
 
-    private init(_ names: [String], _ notation: Notation, isSingle: Bool = false, levels: [Double]? = nil) {
+    private init(_ names: [String], _ notation: Notation, isSingle: Bool = false, levels: [Double]? = nil, areCalls: Bool = false) {
         self.names = names
         self.notation = notation
         self.isSingle = isSingle
         self.levels = levels
-        keys = names.map(LabelVerifier.key)
+        self.areCalls = areCalls ? true : nil
+        keys = names.map(areCalls ? ModelAnswers.value : LabelVerifier.key)
     }
 
     /// The form of answers that are one label each.
     init(labels: [String], column: String) { self.init(labels, .name, isSingle: true, levels: Self.scale(of: labels, column: column)) }
+
+    /// The form of tool calls that come from a fixed set, without any words beside them; nil for other answers.
+    init?(calls answers: [String]) {
+        guard ModelAnswers(answers).areCallLabels else { return nil }
+        let calls = answers.map { ToolCall.split($0).calls }.filter { !$0.isEmpty }
+        let names = ModelAnswers(calls.map { ToolCall.text("", calling: $0) }).spellings
+        guard names.count > 1 else { return nil }
+        self.init(names, .name, isSingle: true, areCalls: true)
+    }
 
     /// The form of objects with a flag for each label; nil for other answers.
     init?(flags answers: [String]) {
@@ -90,6 +103,7 @@ struct LabelForm: Sendable, Hashable, Codable {
 
     /// The labels that an answer names, as indices of `names`, with nil for each unknown one.
     func indices(in answer: String) -> [Int?] {
+        if areCalls == true { return [keys.firstIndex(of: ModelAnswers.value(of: answer))] }
         if notation == .name {
             let known = LabelVerifier.readings(of: answer).compactMap { keys.firstIndex(of: LabelVerifier.key($0)) }
             return [known.first]
