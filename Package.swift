@@ -289,8 +289,8 @@ let package = Package(
             name: "ImprovementTests",
             dependencies: [
                 "Improvement", "Autodidact", "Backends", "Benchmarks", "Predictors", "LanguageModel", "Systems", "Composition",
-                "Randomness", "Reports",
-                "RunStore", "SQLiteAccess", "TaskLibrary", "Tensors", "TestSupport",
+                "Learning", "Randomness", "Reports", "RunStore", "SQLiteAccess", "Serving", "TaskLibrary", "Tensors", "TestSupport",
+                "WebServer", httpTypes,
             ],
             exclude: ["Fixtures"], swiftSettings: quick
         ),

@@ -8,11 +8,14 @@ struct GeneratedRows {
     typealias Row = (line: String, response: String)
 
     private var generator: KeyedGenerator
+    /// Whether a word of the text gives away its label, its label set or the whole part of its score.
+    var hasCues = false
 
     static let names = ["Mira Falk", "Zoë", "Ирина", "Jose\u{301} Paz", "Δήμητρα", "محمد", "O'Neil"]
     static let cities = ["Oslo", "New Ulm", "Köln", "東京", "São Tomé", "Київ"]
     static let openings = ["", "   ", "\t", "Hi,\r\n\r\n", "Hi,\u{200B} ", "\u{FEFF}", "🚢 ", "\u{A0}", "Gu\u{AD}ten Tag. ", "\u{200F}\n"]
     private static let spaces = ["", "", " ", "\t", "\u{A0}", " \r\n"]
+    private static let cues = ["alone", "gladly", "twice", "early", "unseen", "abroad"]
 
     init(seed: Int) { generator = SeedTree(root: 7)("rows", seed).generator }
 
@@ -34,7 +37,9 @@ struct GeneratedRows {
 
     private mutating func row(of kind: JobKind, style: Int, number: Int) -> Row {
         let (name, city, opening) = (pick(Self.names), pick(Self.cities), pick(Self.openings))
-        let text = "\(opening)Today \(name) flew to \(city) on day \(number)."
+        let period = kind == .labels ? 3 : kind == .scores ? 5 : 6
+        let cue = hasCues ? " " + Self.cues[number % period] : ""
+        let text = "\(opening)Today \(name) flew\(cue) to \(city) on day \(number)."
         func row(_ column: String, _ json: String, _ response: String) -> Row {
             ("{\"text\": \(text.jsonLiteral), \(column.jsonLiteral): \(json)}", response)
         }

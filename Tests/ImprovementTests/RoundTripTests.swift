@@ -1,9 +1,6 @@
 import Autodidact
 import Composition
 import Foundation
-import Predictors
-import Randomness
-import RunStore
 import TaskLibrary
 import Testing
 import Texts
@@ -65,65 +62,6 @@ struct RoundTripTests {
             let marked: [String] = spans.map { String(String.UnicodeScalarView(scalars[$0.range])) }
             try #require(marked.count == 2 && GeneratedRows.names.contains(marked[0]) && GeneratedRows.cities.contains(marked[1]))
         }
-    }
-
-    /// Trains the linear model on some lines.
-    private func improve(_ lines: [String]) async throws -> RunStore {
-        var request = ImprovementRequest(file: try scratch.write("rows.jsonl", lines), seconds: 600)
-        request.by = .encoder
-        request.embeddings = "words"
-        let store = try scratch.store()
-        _ = try await request.run(in: store, environment: NoteLog().environment())
-        return store
-    }
-
-    /// The responses that `apply` writes.
-    private func responses(of model: String, to lines: [String], in store: RunStore) async throws -> [String] {
-        let output = "\(UUID().uuidString).jsonl"
-        let request = ApplyRequest(run: model, file: try scratch.write("new.jsonl", lines), output: scratch.path(output))
-        _ = try await request.run(in: store, environment: NoteLog().environment())
-        return try scratch.text(output).split(whereSeparator: \.isNewline).map { line in
-            guard case .string(let response)? = try JSONNode.read(String(line))[["response"]] else { return "" }
-            return response
-        }
-    }
-
-    @Test("apply, a served predictor and its export count offsets in the user's text", arguments: [0, 1])
-    func applied(style: Int) async throws {
-        var source = GeneratedRows(seed: style)
-        let store = try await improve(source.rowsWithOffsets(style: style, count: 120).map(\.line))
-        let rows = source.rowsWithOffsets(style: style, count: 30)
-        let expected: [String] = rows.map(\.response)
-        #expect(try await responses(of: "last", to: rows.map(\.line), in: store) == expected)
-
-        var export = ExportRequest(run: "last")
-        export.model = scratch.path("exported")
-        _ = try await export.run(in: store, environment: NoteLog().environment())
-        #expect(try await responses(of: scratch.path("exported"), to: rows.map(\.line), in: store) == expected)
-
-        let winner = try #require(try store.winner(named: "last"))
-        let policy = PredictorPolicy(try winner.predictor(cores: RunEnvironment().cores), header: winner.header)
-        let requests = try rows.map { row -> SamplingRequest in
-            guard case .string(let text)? = try JSONNode.read(row.line)[["text"]] else { throw JobError("a row has no text") }
-            let prompt = policy.prompt(of: AskedConversation([ConversationTurn(.user, text)]))
-            return SamplingRequest(prompt: prompt, count: 1, key: SeedTree(root: 0))
-        }
-        let served = try await policy.sample(requests, options: SamplingOptions.greedy(maximumTokens: 1))
-        #expect(served.map { policy.decode($0[0].tokens) } == expected)
-    }
-
-    @Test("a file with one row of tokens gets one row of tags", arguments: ["tokens", "words"])
-    func oneRow(column: String) async throws {
-        var source = GeneratedRows(seed: 0)
-        let rows = source.rows(of: .entities, style: 0, count: 80)
-        let store = try await improve(rows.map { $0.line.replacing("\"tokens\"", with: column.jsonLiteral) })
-        let tokens = #"["Today", " ", "Mira Falk", "Lund", "to", "Oslo", "7"]"#
-        let files: [[String]] = [
-            [#"{"\#(column)": \#(tokens)}"#], [#"{"\#(column)": \#(tokens), "tags": \#(rows[0].response)}"#],
-            [#"{"id": 1, "\#(column)": \#(tokens), "spans": [{"text": "Oslo"}]}"#], ["{", #""\#(column)": \#(tokens)"#, "}"],
-            ["Today O", "🚢 O", "Zoë B-PER", "Lund I-PER", "to O", "Oslo B-LOC", "7 O"],
-        ]
-        for lines in files { #expect(try await responses(of: "last", to: lines, in: store) == [rows[0].response], "\(lines)") }
     }
 
     @Test("check and improve count the rows that fail, and show the first")
