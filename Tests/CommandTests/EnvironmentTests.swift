@@ -54,5 +54,35 @@ extension CommandLineTests {
                 #expect(try RunTests.weights(try await Program.run(resume, in: place.folder)) == whole)
             }
         }
+
+        @Test("eval --test plays new goals with the result of an improvement, whose rows had no answers")
+        func testsImprovement() async throws {
+            let game = """
+                import json, sys
+                for line in sys.stdin:
+                    request, reply = json.loads(line), {}
+                    if request["type"] == "reset":
+                        number = request["row"]["n"]
+                        reply = {"observation": "%d+1" % number}
+                    elif request["type"] == "step":
+                        reply = {"correct": request["action"].strip() == "done" and number < 1009}
+                    print(json.dumps(reply), flush=True)
+                """
+            try await Workplace.with { place in
+                try SumsFile.write(in: place, named: "game.py", [game])
+                try SumsFile.write(in: place, named: "goals.jsonl", (0..<60).map { #"{"n": \#($0), "episode": ["done"]}"# })
+                try SumsFile.write(in: place, named: "test.jsonl", (1000..<1012).map { #"{"n": \#($0)}"# })
+                let command = "python3 -S game.py"
+                let improved = try await place.run(
+                    "improve", "goals.jsonl", "--env", command, "--model", "seedling", "--time", "5h", "--maximum-tokens", "8")
+                try #require(improved.code == 0, "\(improved)")
+                let outcome = try await place.run("eval", "--model", "last", "--test", "test.jsonl", "--env", command, "--json")
+                try #require(outcome.code == 0, "\(outcome)")
+                let result = try #require(try json(outcome.output) as? [String: Any])
+                let greedy = try #require(result["greedy"] as? [String: Any])
+                #expect(result["n"] as? Int == 12)
+                #expect(greedy["value"] as? Double == 0.75)
+            }
+        }
     }
 }
