@@ -86,7 +86,7 @@ final class Improver {
         if isContested {
             let now = watch.seconds
             let seconds = PredictorContest.searchSeconds(limit: request.seconds, leaving: least)
-            open.record.contest = PredictorContest.State(deadline: now + seconds, began: now)
+            open.record.contest = PredictorContest.State(deadline: now + seconds, began: now, allowsTrial: true)
         }
         try open.save()
     }
@@ -131,6 +131,7 @@ final class Improver {
         planner.continues = open.start != nil
         planner.endsLoops = mayLoop
         planner.overrides = model.overrides
+        try await judgeTrial()
         let ending = try await open.runStages(plan: nextStage, run: run)
         return try open.conclude(with: try await test(beside: baselines, ending: ending))
     }
@@ -144,7 +145,37 @@ final class Improver {
         if let contest = record.contest {
             left = max(left - contest.testSeconds, stages.isEmpty ? min(left, planner.leastLimit(spent: 0)) : 0)
         }
-        return try planner.next(after: stages.map(\.summary), left: left, gateSpent: evaluationSeconds - baselineSeconds).get()
+        let done = stages.map(\.summary)
+        func plan(after stages: [ImprovementResult.Stage]) throws -> StagePlan {
+            try planner.next(after: stages, left: left, gateSpent: evaluationSeconds - baselineSeconds).get()
+        }
+        guard let trial = record.contest?.briefTrial else {
+            let whole = try plan(after: done)
+            guard done.isEmpty, record.contest?.allowsTrial == true, record.contest?.savedValue != nil else { return whole }
+            let trial = BriefTrial(of: whole, costs: planner.costs)
+            open.record.contest?.briefTrial = trial
+            return trial?.plan ?? whole
+        }
+        if trial.isCatchingUp == false { throw StagePlanner.Ending(reason: BriefTrial.ending) }
+        if done.count == 1 && !planner.isSolved(after: done) { return trial.rest(within: try plan(after: [])) }
+        // The trial and its rest count as one stage, unless only the trial was kept.
+        let isOnlyKept = done.count == 1 || done[0].isPromoted && !done[1].isPromoted
+        return try plan(after: [done[isOnlyKept ? 0 : 1]] + done.dropFirst(2))
+    }
+
+    /// Compares the language model with the predictor if its brief trial has just ended.
+    private func judgeTrial() async throws {
+        guard let trial = record.contest?.briefTrial, trial.isCatchingUp == nil, let stage = stages.first?.summary else { return }
+        let began = open.watch.seconds
+        let weights = try open.store.incumbent(of: stage.runID)
+        try await model.trained.policy.restore(weights)
+        let (cache, hash) = (evaluations.cache, weights.weightsHash)
+        let isCatchingUp = try await PredictorContest(open: open).isCatchingUp(
+            GreedyAnswers(family: open.task.family, policy: model.trained.policy), after: stage, known: { cache.greedy(of: hash, on: $0) },
+            seconds: trial.seconds / 4)
+        open.record.contest?.briefTrial?.isCatchingUp = isCatchingUp
+        open.record.evaluationSeconds += open.watch.seconds - began
+        try open.save()
     }
 
     /// The request of the next stage; `counts` are those that a time budget has decided.
@@ -190,6 +221,7 @@ final class Improver {
             plan, run: runID, summary: summary, request: try request(for: plan, counts: counts), began: began,
             secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences))
         try folder.removeCheckpoints()
+        try await judgeTrial()
     }
 
     // MARK: The test

@@ -22,6 +22,10 @@ struct PredictorContest {
         var testSeconds = 0.0
         /// The time on that clock at which the search began.
         let began: Double
+        /// True if the language model may begin with a brief trial; nil in earlier releases, whose improvements resume without.
+        var allowsTrial: Bool?
+        /// That trial, once it is planned.
+        var briefTrial: BriefTrial?
     }
 
     let open: OpenImprovement
@@ -149,18 +153,10 @@ struct PredictorContest {
         return (open.watch.seconds - began) * Double(rows) / Double(sample.count)
     }
 
-    /// Compares the language model with the best predictor on the same held-out rows, and removes the predictor if it loses.
-    ///
-    /// - Parameters:
-    ///   - known: The language model's answer to a problem, if a gate has asked for it.
-    ///   - base: The same of the base model, which the winner must not be behind.
-    ///   - seconds: The time for further answers.
-    /// - Returns: The predictor if it has won, and the language model's answers.
-    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double) async throws
-        -> (winner: Predictor?, heldOut: [Episode])
-    {
-        guard let predictor = try best() else { return (nil, []) }
-        let problems = try model.problems(.heldOut, atMost: CountLimits.items)
+    /// The answers of the language model and a predictor to the first problems, until their difference is clear or the time is over.
+    private func answers(
+        to problems: [Problem], by model: GreedyAnswers, and predictor: Predictor, known: (Problem) -> Episode?, seconds: Double
+    ) async throws -> (own: [Episode], rival: [Episode], comparison: (lead: Double, pValue: Double)) {
         let scoring = JobScoring(open.record.header)
         var own = problems.prefix { known($0) != nil }.compactMap(known)
         var rival: [Episode] = []
@@ -181,7 +177,40 @@ struct PredictorContest {
             let affordable: Double = asked == 0 ? 16 : (seconds - spent) * Double(asked) / max(spent, 1e-9)
             next = seconds > spent ? Int(min(affordable, Double(own.count))) : 0
         } while own.count < problems.count && next >= 4 && comparison.pValue >= 0.01
+        return (own, rival, comparison)
+    }
 
+    /// Whether the language model deserves more time after its brief trial; `known` and `seconds` are as in `choose`.
+    func isCatchingUp(_ model: GreedyAnswers, after stage: ImprovementResult.Stage, known: (Problem) -> Episode?, seconds: Double)
+        async throws -> Bool
+    {
+        guard let predictor = try best() else { return true }
+        let problems = try model.problems(.heldOut, atMost: CountLimits.items)
+        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
+        let scoring = JobScoring(open.record.header)
+        let (reached, target) = (scoring.value(of: own), scoring.value(of: rival))
+        let goesOn = BriefTrial.isCatchingUp(
+            start: stage.measured?.before ?? stage.before, reached: reached, predictor: target, pValue: comparison.pValue)
+        environment.notify(
+            "After a brief trial, the language model has \(scoring.text(of: reached)) and the \(predictor.name) "
+                + "\(scoring.text(of: target)) on \(counted(own.count, "held-out row")), so training \(goesOn ? "goes on" : "ends").")
+        return goesOn
+    }
+
+    /// Compares the language model with the best predictor on the same held-out rows, and removes the predictor if it loses.
+    ///
+    /// - Parameters:
+    ///   - known: The language model's answer to a problem, if a gate has asked for it.
+    ///   - base: The same of the base model, which the winner must not be behind.
+    ///   - seconds: The time for further answers.
+    /// - Returns: The predictor if it has won, and the language model's answers.
+    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double) async throws
+        -> (winner: Predictor?, heldOut: [Episode])
+    {
+        guard let predictor = try best() else { return (nil, []) }
+        let problems = try model.problems(.heldOut, atMost: CountLimits.items)
+        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
+        let scoring = JobScoring(open.record.header)
         let name = "language model"
         let training = open.record.stages.reduce(0.0) { $0 + $1.summary.seconds }
         open.record.contest?.trials.removeAll { $0.name == name }

@@ -69,7 +69,7 @@ struct StagePlanner: Sendable {
     /// The held-out rows on which confidence is calibrated, if the time allows.
     static let calibrationRows = 300
     /// The fewest optimiser steps that are worth a stage.
-    private static let fewestSteps = 20.0
+    static let fewestSteps = 20.0
     /// The ratio of Muon's learning rate to AdamW's on given answers.
     private static let muonRateFactor = 4.0
 
@@ -111,15 +111,18 @@ struct StagePlanner: Sendable {
     /// Seconds for snapshots, the store and the report.
     private static let overhead = 2.0
 
+    /// Whether the last kept stage answers every held-out row right.
+    func isSolved(after stages: [ImprovementResult.Stage]) -> Bool {
+        stages.last(where: \.isPromoted).map { $0.after == 1 && $0.n == heldOut } ?? false
+    }
+
     /// The next stage, or the reason why there is none.
     ///
     /// - Parameters:
     ///   - left: The seconds until the time limit.
     ///   - gateSpent: The seconds that the gates of earlier stages took.
     func next(after stages: [ImprovementResult.Stage], left: Double, gateSpent: Double) -> Result<StagePlan, Ending> {
-        if let kept = stages.last(where: \.isPromoted), kept.after == 1, kept.n == heldOut {
-            return .failure(Ending(reason: "it stopped because every held-out row is answered right"))
-        }
+        if isSolved(after: stages) { return .failure(Ending(reason: "it stopped because every held-out row is answered right")) }
         let gates = max(0, ((hasSlowGates ? 2 : 1) * Self.gateShare + Self.testShare) * limit - testSeconds - gateSpent)
         let available = max(0, left - testSeconds - Self.overhead)
         let reserved: Double = awaitsSelfTeaching(after: stages) ? min(laterGateSeconds(samples: 1), available / 3) : 0
