@@ -64,7 +64,7 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         /// A measure's values before and after a stage.
         package struct Measured: Sendable, Hashable, Codable {
             /// The value of the model that the stage began with.
-            let before: Double
+            package let before: Double
             /// The value of the stage's candidate.
             let after: Double
 
