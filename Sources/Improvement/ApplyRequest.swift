@@ -107,7 +107,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         if !needsLanguageModel, let winner = try environment.winner(named: run, prefersRuns: true) {
             return try await apply(winner, to: destination, separator: separator, environment: environment)
         }
-        let source = try await AnswerSource(named: run, environment: environment)
+        var source = try await AnswerSource(named: run, environment: environment)
+        if source.card == nil { source.notebook = try notes.map(Notebook.init(file:)) }
         let manifest = source.model.run?.manifest
         let resolved = try attempts.solver(besides: solver, for: manifest, notify: environment.notify)?.resolved()
         for caveat in source.model.run?.caveats ?? [] { environment.notify("note: " + caveat) }
@@ -272,6 +273,8 @@ struct AnswerSource {
     let model: ResolvedModel
     /// Nil if it has learned no file.
     let card: JobCard?
+    /// The user's notes, which may describe the rows in place of a card.
+    var notebook: Notebook?
 
     /// Resolves a name, and refuses a model that gives no single responses.
     init(named name: String, environment: RunEnvironment) async throws {
@@ -308,10 +311,21 @@ struct AnswerSource {
     /// The columns and the kind of the rows that the model learned from.
     var header: (columns: JobColumns, kind: JobKind) {
         if let card { return (card.job.columnsOfNewRows, card.job.kind) }
-        var columns = JobColumns()
+        var columns = JobColumns(prompt: notebook?.promptColumns ?? [])
         columns.isFlat = isFlat
         columns.isTaskFile = true
+        if notebook?.answerForm == .offsets { columns.keepsText = true }
+        if notebook?.answerForm == .calculations { return (columns, .calculations) }
         // A model that has learned nothing here is shown the choices of rows that have some.
         return (columns, model.run == nil ? .choices : .shortAnswers)
+    }
+}
+
+extension Notebook {
+    /// Records the facts about a job without which `apply` would give wrong answers with these notes.
+    mutating func describe(_ job: Job.Header) {
+        let hasOffsets = job.columnsOfNewRows.keepsText == true
+        answerForm = hasOffsets ? .offsets : job.kind == .calculations ? .calculations : nil
+        promptColumns = hasOffsets ? job.columns.prompt : []
     }
 }

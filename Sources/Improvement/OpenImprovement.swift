@@ -283,7 +283,8 @@ final class OpenImprovement {
                 examples: ExamplePair.selection(before: measured.before, after: measured.after))
         }
         if let run = record.runWithNotes {
-            let notebook = try store.notebook(of: run)
+            var notebook = try store.notebook(of: run)
+            notebook.describe(record.header)
             try environment.world.disk.writeAtomically(Data(notebook.text.utf8), to: folder.notesFile)
             result.notebook = ImprovementResult.Notes(notebook, file: folder.notesFile.path, isTrainedWith: run != runID)
         }

@@ -132,12 +132,15 @@ struct AppliedRoundTripTests {
             #expect(try await applied("last", to: lines) == expected)
             #expect(try await served("last", to: lines, of: job.header) == expected)
 
-            // A file of notes does not describe its job, so nothing computes expressions or keeps the text that offsets refer to.
-            if job.header.columns.keepsText == true { return }
             var export = ExportRequest(run: "last")
             export.notes = scratch.path("notes.md")
             _ = try await export.run(in: store)
-            #expect(try await applied(model, notes: export.notes, to: lines) == written)
+            #expect(try await applied(model, notes: export.notes, to: lines) == expected)
+
+            // The notes of earlier releases do not state the form of their answers.
+            guard kind == .calculations else { return }
+            let earlier = try scratch.write("earlier.md", [scratch.text("notes.md").replacing("answers: calculations\n", with: "")])
+            #expect(try await applied(model, notes: earlier, to: lines) == written)
         }
     }
 

@@ -23,6 +23,8 @@ extension Notebook {
     public var text: String {
         var head = ["# Notes", "", "format: \(Self.format)", "tokens: \(tokenLimit)", "retrieved: \(retrieved)"]
         if leastLikeness > 0 { head.append("likeness: \(leastLikeness)") }
+        if let answerForm { head.append("answers: \(answerForm.rawValue)") }
+        if !promptColumns.isEmpty { head.append("columns: " + promptColumns.joined(separator: ", ").collapsingSpace) }
         let sections = ordered.map { note in
             let topic = note.topic.isEmpty ? [] : Note.lines(of: note.topic).map { $0.isEmpty ? ">" : "> " + $0 } + [""]
             let body = Note.lines(of: note.text).map { Self.isMarkup($0) ? "\\" + $0 : $0 }
@@ -90,9 +92,14 @@ extension Notebook {
                 return "likeness is '\(value.shown)'; write a number from 0 to 1"
             }
             leastLikeness = share
+        case "columns":
+            promptColumns = value.split(separator: ",").map { String($0).withoutOuterSpace }
+        case "answers":
+            answerForm = AnswerForm(rawValue: value.lowercased())
+            if answerForm == nil { return "answers is '\(value.shown)'; write offsets or calculations, or remove the line" }
         default:
             return
-                "'\(line.shown)' is none of the settings tokens, retrieved and likeness; "
+                "'\(line.shown)' is none of the settings tokens, retrieved, likeness, answers and columns; "
                 + "put text under a heading such as '## Instruction'"
         }
         return nil

@@ -71,6 +71,18 @@ public struct Notebook: Sendable, Equatable {
     public var retrieved = 4
     /// The least share of words that a retrieved note's topic has in common with the question; at 0 any note may be shown.
     public var leastLikeness = 0.0
+    /// The form of the answers, if a file states it; like `promptColumns`, it only tells how rows are read, and is ignored by `==`.
+    package var answerForm: AnswerForm?
+    /// The columns that make up the text in which offsets are counted; empty if the file does not state them.
+    package var promptColumns: [String] = []
+
+    /// A form of answers that needs more than a prompt and its response.
+    package enum AnswerForm: String, Sendable {
+        /// They count characters of the prompt, which must therefore stay as it is.
+        case offsets
+        /// They are expressions, whose value is wanted.
+        case calculations
+    }
 
     /// The notes with a topic, examples apart from others, as positions in `notes` and an index of their topics.
     private var shelves = [Shelf(), Shelf()]

@@ -64,7 +64,8 @@ struct Exporter {
         }
         if let notes {
             // Training that followed notes has them as its instruction.
-            let notebook = try store.notebook(of: run.manifest.hasNotes ? run.id : improvement?.runWithNotes ?? run.id)
+            var notebook = try store.notebook(of: run.manifest.hasNotes ? run.id : improvement?.runWithNotes ?? run.id)
+            if let card { notebook.describe(card.job) }
             try SystemDisk().writeAtomically(Data(notebook.text.utf8), to: notes.url)
             (summary.notes, summary.notesSummary) = (notes.destination.path, notebook.summary)
             if case let examples = notebook.notes(of: .example).count, examples > 0 {
