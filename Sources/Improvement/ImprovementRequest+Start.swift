@@ -82,6 +82,7 @@ extension PreparedJob {
         reading.loggedJob = request.job
         reading.taught = environment.teacherAnswers
         reading.removesTemplate = request.means == .weights || request.means == .encoder
+        reading.learnsByVotes = request.means == .weights
         if let warning = reading.warning { environment.notify(warning) }
         if lacksRows { environment.notify("note: an export holds no rows, so \(request.file) should have the old ones too") }
         try await self.init(request.task, for: reading, host: host)

@@ -48,7 +48,8 @@ struct ModelCandidate {
             let found = try await PracticeScreen(of: policy, named: name, on: roomy.family, limit: request.seconds, clock: clock)
             host.environment.notify("\(name) \(found.text).")
             // A model that does not reason loses nothing by learning bare results.
-            if found.reasons || prepared.job.rows.allSatisfy({ $0.response == nil }) { (task, limit, practised) = (roomy, room, found) }
+            let hasNoAnswers = prepared.job.rows.allSatisfy { $0.response == nil } || prepared.job.answered(.train).isEmpty
+            if found.reasons || hasNoAnswers { (task, limit, practised) = (roomy, room, found) }
             screen = found
         }
         let costs = try await RowCosts(measuring: policy, on: task, limit: limit, screen: practised, clock: clock)

@@ -46,13 +46,15 @@ struct PracticeScreen: Sendable, Hashable, Codable {
 
     /// The figures, to follow the model's name in a sentence.
     var text: String {
-        "solved \(Figures.percent(solved)) of \(counted(problems, "training row")) at one try and \(Figures.percent(reachable)) at "
+        "solved \(Figures.percent(solved)) of \(counted(problems, "row")) at one try and \(Figures.percent(reachable)) at "
             + "\(Self.samples), taking \(String(format: "%.2g", secondsPerResponse)) s for a response"
     }
 }
 
 extension PracticeScreen {
     /// Samples responses to the first training problems, for a small share of a time limit.
+    ///
+    /// If no training problem can be checked, held-out ones take their place.
     init(of policy: any Policy, named name: String, on family: any TaskFamily, limit: Double, clock: any WorldClock) async throws {
         let usage = PolicyUsage(of: family)
         let rollouts = Rollouts(
@@ -60,7 +62,8 @@ extension PracticeScreen {
             decoding: Decoding(of: family))
         let key = SeedTree(root: 0)("screen")
         let options = SamplingOptions(temperature: 0.7, maximumTokens: family.card.maximumCompletionTokens)
-        var stream = family.problems(.train, levels: [], key: key)
+        let split: Split = family.searchedProblems(levels: []).contains { _ in true } ? .train : .heldOut
+        var stream = family.problems(split, levels: [], key: key)
         let all = stream.next(Self.mostProblems).uniqued(on: \.id)
         let watch = Stopwatch(clock: clock)
         var groups_P: [[Episode]] = []

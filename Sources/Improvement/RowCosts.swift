@@ -80,7 +80,8 @@ struct RowCosts: Sendable, Hashable {
     }
 
     private init(measuring policy: any Policy, on task: JobTask, limit: Int, ownTokens: Int?, clock: any WorldClock) async throws {
-        let train = task.problems.filter { $0.split == .train }
+        let answered = task.problems.filter { $0.split == .train }
+        let train = answered.isEmpty ? task.unlabelledProblems : answered
         let all = try stride(from: 0, to: train.count, by: max(1, train.count / 64)).map { index in
             // Without a given response, half the limit is assumed as its length.
             let response = ownTokens == nil ? task.knownTurns(for: train[index]).first : nil

@@ -32,6 +32,15 @@ extension StagePlanner {
         return paying.map { ($0, share) }
     }
 
+    /// Whether no training row has an answer or a check, so that only votes can teach.
+    var hasOnlyQuestions: Bool { given + unsolved == 0 && usesPseudoLabels }
+
+    /// The next round of votes, until the gate refuses one.
+    func votingCandidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
+        let share = roundShare(of: seconds)
+        return stages.allSatisfy(\.isPromoted) ? (pseudoLabels(seconds: share * seconds), share) : nil
+    }
+
     /// The rate that was measured on Granite, but no more than that of GRPO on SmolLM2-135M.
     private var practiceRate: String { rate(min(0.3, 1e-4 / defaults.rate)) }
 

@@ -260,6 +260,7 @@ struct StagePlanner: Sendable {
     private func candidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         func runs(of recipe: any Recipe.Type) -> [ImprovementResult.Stage] { stages.filter { $0.recipe == recipe.card.slug } }
         func pays(_ recipe: any Recipe.Type) -> Bool { runs(of: recipe).allSatisfy(\.isPromoted) }
+        if hasOnlyQuestions { return votingCandidate(after: stages, seconds: seconds) }
         if isScreened { return screenedCandidate(after: stages, seconds: seconds) }
         let practises = unsolved >= Job.fewestIncomplete || isOpenEnded
         if let encoder, kind == .labels, usesPseudoLabels, pays(ASPL.self) {

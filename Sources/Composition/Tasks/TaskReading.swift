@@ -17,6 +17,8 @@ package struct TaskReading: Sendable {
     package var loggedJob: Int?
     /// Whether the requests of a log lose their constant text, since weights are trained on them.
     package var removesTemplate = false
+    /// Whether the model can learn from its own votes, and so needs no training row with an answer.
+    package var learnsByVotes = false
     /// A teacher's answers to rows that have none.
     package var taught: TeacherAnswers?
     /// The time limit of the whole work; nil for none.
@@ -112,6 +114,7 @@ package struct TaskReading: Sendable {
         options.loggedJob = loggedJob
         options.taught = taught
         options.removesTemplate = removesTemplate
+        options.learnsByVotes = learnsByVotes
         guard let job = recognised else { return (kind, options) }
         let isSameKind = kind == nil || kind == job.kind
         // Rehearsed rows hold their references in the form of their own verifier.

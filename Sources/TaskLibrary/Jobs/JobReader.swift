@@ -27,6 +27,8 @@ package struct JobReader {
         package var loggedJob: Int?
         /// Whether the requests of a log lose their constant text, since weights are trained on them.
         package var removesTemplate = false
+        /// Whether the model can learn from its own votes, and so needs no training row with an answer.
+        package var learnsByVotes = false
         /// A teacher's answers to rows that have none.
         package var taught: TeacherAnswers?
         /// Whether the rows keep their columns, for a user's program.
@@ -171,8 +173,11 @@ package struct JobReader {
         let answered = Set(rows.filter { $0.reference != nil }.map(\.line))
         let isTrained = !options.isTestOnly && !options.areGoals
         let readsColumn = isTrained && !columns.named.map(JobColumns.key).contains(SplitMarks.column)
+        let votes = options.learnsByVotes && SplitMarks.votedKinds.contains(job.header.kind)
+        let unanswered: Set<Int> = votes ? Set(rows.map(\.line)).subtracting(answered) : []
         var marks = SplitMarks(
-            of: sources.filter { answered.contains($0.source.number) }, readsColumn: readsColumn, hasTestFile: tested != nil)
+            of: sources.filter { answered.contains($0.source.number) }, questions: sources.filter { unanswered.contains($0.source.number) },
+            readsColumn: readsColumn, hasTestFile: tested != nil)
         if isTrained && tested == nil { marks.chronology = main.log?.chronology }
         if marks.measure(on: taught), tested == nil {
             job.header.isLog = true
@@ -192,7 +197,7 @@ package struct JobReader {
             if let remark = turns.add(to: &job) { notes.append(remark) }
         }
         let learned = options.isTestOnly && options.verifier == nil ? options.learned : nil
-        job.header.codec = learned?.codec ?? AnswerCodec(job)
+        job.header.codec = learned?.codec ?? (votes && job.answered(.train).isEmpty ? nil : AnswerCodec(job))
         let place = places(in: main.file)
         if !options.areGoals && options.verifier == nil {
             trimEntities(place: place)
