@@ -15,10 +15,12 @@ struct Certification {
     init(accuracy: Double, risk: Double?, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) {
         let validation = Self.answers(in: measured.heldOut, of: measured)
         let test = Self.answers(in: measured.after, of: measured)
-        let novelty = NoveltyCheck(
-            training: job.rows.filter { $0.split == .train }.map(\.prompt), validation: job.answered(.heldOut).map(\.prompt))
+        let training = job.rows.filter { $0.split == .train }
         let meaning = MeaningCheck(validation: validation.compactMap { $0?.embedding })
+        let novelty = NoveltyCheck(
+            training: training.map(\.prompt), validation: job.answered(.heldOut).map(\.prompt), isOnlyCheck: meaning == nil)
         var rule = SureRule(accuracy: accuracy, novelty: novelty, meaning: meaning, hasFairTest: hasFairTest)
+        rule.mostTurns = training.map { $0.conversation.map(SureRule.turns) ?? 1 }.max()
         func samples(_ episodes: [Episode], _ answers: [RowAnswer?]) -> [LearnThenTest.Sample] {
             zip(episodes, answers).map { episode, answer in
                 let confidence = answer.flatMap { rule.probability(of: $0, to: FinalTest.question(of: episode.problem)) }

@@ -30,12 +30,16 @@ package struct MeaningCheck: Sendable, Hashable, Codable {
 
     /// The sum of the highest dot products with the references.
     private func likeness(of embedding: [Float], without own: Int? = nil) -> Float {
-        let bytes = [UInt8](references)
-        let products = (0..<bytes.count / width).filter { $0 != own }.map { row -> Float in
-            var sum: Float = 0
-            for column in 0..<width { sum += embedding[column] * Float(Int8(bitPattern: bytes[row * width + column])) }
-            return sum
+        let bytes = references.span
+        // Rising.
+        var highest = [Float](repeating: -.infinity, count: Self.neighbours)
+        for row in 0..<bytes.count / width where row != own {
+            var product: Float = 0
+            for column in 0..<width { product += embedding[column] * Float(Int8(bitPattern: bytes[row * width + column])) }
+            guard product > highest[0] else { continue }
+            highest[0] = product
+            highest.sort()
         }
-        return products.sorted().suffix(Self.neighbours).reduce(0, +)
+        return highest.reduce(0, +)
     }
 }

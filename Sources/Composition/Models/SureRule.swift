@@ -15,6 +15,8 @@ package struct SureRule: Sendable, Hashable, Codable {
     private let meaning: MeaningCheck?
     /// True if the test kept its rare labels and counted near copies once, which those of earlier releases did not.
     private let hasFairTest: Bool?
+    /// The most messages of the user in a training row, since a longer history can outweigh the newest; nil in earlier releases.
+    package var mostTurns: Int?
 
     /// A rule that has no threshold yet.
     package init(accuracy: Double, novelty: NoveltyCheck, meaning: MeaningCheck?, hasFairTest: Bool) {
@@ -33,11 +35,17 @@ package struct SureRule: Sendable, Hashable, Codable {
 
     /// Whether a question, with its response and its embedding, is like the rows of the job.
     package func isFamiliar(_ question: AskedConversation, answeredWith response: String, embedding: [Float]?) -> Bool {
-        !novelty.isNovel(question.transcript, answeredWith: response) && meaning?.admits(embedding ?? []) != false
+        hasUsualTurns(question) && !novelty.isNovel(question.transcript, answeredWith: response)
+            && meaning?.admits(embedding ?? []) != false
     }
 
     /// Whether any response to a question could be sure.
-    package func admits(_ question: AskedConversation) -> Bool { !novelty.isNovel(question.transcript) }
+    package func admits(_ question: AskedConversation) -> Bool { hasUsualTurns(question) && !novelty.isNovel(question.transcript) }
+
+    private func hasUsualTurns(_ question: AskedConversation) -> Bool { Self.turns(of: question) <= mostTurns ?? .max }
+
+    /// The messages of the user in a question.
+    package static func turns(of question: AskedConversation) -> Int { question.turns.count { $0.speaker == .user } }
 }
 
 /// Detects prompts that are unlike the training rows, on which a model's confidence means little.
@@ -66,23 +74,26 @@ package struct NoveltyCheck: Sendable, Hashable, Codable {
 
     private enum CodingKeys: CodingKey { case terms, limit, limitOfEmpty, lengths }
 
-    package init(training: [String], validation: [String]) {
+    /// - Parameter isOnlyCheck: False if a check of meaning stands beside it; then it passes all validation rows.
+    package init(training: [String], validation: [String], isOnlyCheck: Bool = true) {
         let all = training.map(Self.terms)
         let counts = all.joined().tally
         let known = Set(counts.sorted { ($1.value, $0.key) < ($0.value, $1.key) }.prefix(Self.mostTerms).map(\.key))
         let novelties = validation.compactMap { Self.novelty(of: Self.terms(of: $0), beside: known) }.sorted()
         func quantile(_ share: Double) -> Double { novelties.dropFirst(Int(share * Double(novelties.count))).first ?? 0 }
         terms = known
-        limit = quantile(Self.passingShares.all)
+        limit = isOnlyCheck ? quantile(Self.passingShares.all) : novelties.last ?? 0
         limitOfEmpty = quantile(Self.passingShares.empty)
         lengths = Self.usualLengths(among: all.map(\.count).sorted())
     }
 
-    /// The lengths up to twice as far from the median as the 1st and the 99th percentile; a text that all prompts share has no effect.
+    /// The lengths up to twice as far from the median as the 1st and the 99th percentile, but none beyond the longest row.
+    ///
+    /// A text that all prompts share has no effect.
     private static func usualLengths(among sorted: [Int]) -> ClosedRange<Int>? {
-        if sorted.isEmpty { return nil }
+        guard let longest = sorted.last else { return nil }
         let (low, median, high) = (sorted[sorted.count / 100], sorted[sorted.count / 2], sorted[sorted.count * 99 / 100])
-        return (2 * low - median - lengthTolerance)...(2 * high - median + lengthTolerance)
+        return (2 * low - median - lengthTolerance)...(min(2 * high - median, longest) + lengthTolerance)
     }
 
     package init(from decoder: any Decoder) throws {

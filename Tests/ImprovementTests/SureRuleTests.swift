@@ -1,0 +1,39 @@
+import Autodidact
+import Composition
+import Foundation
+import Testing
+
+@Suite("The prompts that a rule of --sure takes for familiar")
+struct SureRuleTests {
+    private static func chat(turns: Int) -> AskedConversation {
+        let earlier = (1..<turns).flatMap { _ in [ConversationTurn(.user, "a"), ConversationTurn(.assistant, "b")] }
+        return AskedConversation(earlier + [ConversationTurn(.user, "a")])
+    }
+
+    @Test("a chat with more turns than any training row is unfamiliar, also once the rule is stored")
+    func turns() throws {
+        let rows = (1...9).map { Self.chat(turns: $0).transcript }
+        var rule = SureRule(accuracy: 0.9, novelty: NoveltyCheck(training: rows, validation: rows), meaning: nil, hasFairTest: true)
+        #expect(rule.admits(Self.chat(turns: 5)))
+        rule.mostTurns = 4
+        let stored = try JSONDecoder().decode(SureRule.self, from: JSONEncoder().encode(rule))
+        #expect(stored.admits(Self.chat(turns: 4)) && !stored.admits(Self.chat(turns: 5)))
+        #expect(!stored.isFamiliar(Self.chat(turns: 5), answeredWith: "b", embedding: nil))
+    }
+
+    @Test("a text well beyond the longest training row is unfamiliar, however much the lengths vary")
+    func length() {
+        func text(_ words: Int) -> String { String(repeating: "pipe ", count: words) }
+        let rows = (1...200).map(text)
+        let check = NoveltyCheck(training: rows, validation: rows)
+        #expect(!check.isNovel(text(205)) && check.isNovel(text(220)))
+    }
+
+    @Test("beside a check of meaning, the words of every validation row pass")
+    func words() {
+        let odd = "my card xylo quux zorp"
+        let validation = Array(repeating: "my card is lost", count: 299) + [odd]
+        #expect(NoveltyCheck(training: ["my card is lost"], validation: validation).isNovel(odd))
+        #expect(!NoveltyCheck(training: ["my card is lost"], validation: validation, isOnlyCheck: false).isNovel(odd))
+    }
+}
