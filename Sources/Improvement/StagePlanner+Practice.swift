@@ -38,7 +38,9 @@ extension StagePlanner {
     /// The next round of votes, until the gate refuses one.
     func votingCandidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         let share = roundShare(of: seconds)
-        return stages.allSatisfy(\.isPromoted) ? (pseudoLabels(seconds: share * seconds), share) : nil
+        var plan = pseudoLabels(seconds: share * seconds)
+        if isScreened { plan.settings["recipe.learningRate"] = practiceRate }
+        return stages.allSatisfy(\.isPromoted) ? (plan, share) : nil
     }
 
     /// The rate that was measured on Granite, but no more than that of GRPO on SmolLM2-135M.

@@ -15,6 +15,8 @@ public final class Tape {
     /// Whether logits are kept for the backward pass, which spares one of the head's products; a head's own gradient is then summed in
     /// another order.
     package var keepsLogits = false
+    /// The probability of unlikely tokens that the backward pass of a frozen head may leave out at each position.
+    package var vocabularyTolerance: Float = 0
     /// The floats of activations beyond which a model should use `checkpoint`.
     package var activationLimit = Int.max
     /// The number of a model's lower blocks that it should compute as a `constant`.

@@ -34,6 +34,22 @@ struct AdapterPolicyTests {
             })
     }
 
+    @Test("on a copy in 8 bits, sampler, trainer and frozen copies agree bit for bit; then it answers as before")
+    func quantized() async throws {
+        let policy = try Self.policy()
+        let own = try await Self.batch(of: policy).sequences
+        await policy.setQuantized(true)
+        let batch = try await Self.batch(of: policy)
+        let scored = batch.sequences.map { ScoredSequence(context: $0.context, targets: $0.targets) }
+        let sampled = batch.sequences.map(\.behavior)
+        #expect(sampled != own.map(\.behavior))
+        #expect(try await policy.logprobs(of: scored) == sampled)
+        #expect(try await policy.frozen().logprobs(of: scored) == sampled)
+        #expect(try await policy.accumulateGradients(batch, objective: GroupRelative()).metrics["ratio/mean"] == 1)
+        await policy.setQuantized(false)
+        #expect(try await Self.batch(of: policy).sequences.map(\.behavior) == own.map(\.behavior))
+    }
+
     @Test("keeps every law of policies and of learning")
     func laws() async throws {
         let broken = try await PolicyLaws.violations(

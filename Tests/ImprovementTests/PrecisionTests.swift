@@ -157,7 +157,10 @@ struct PrecisionTests {
 
     @Test(
         "a setting of an adapter's training changes the weights, survives an interruption, and needs an adapter",
-        arguments: [("training.optimizer", "muon"), ("training.frozenShare", "0.5")])
+        arguments: [
+            ("training.optimizer", "muon"), ("training.frozenShare", "0.5"), ("training.quantized", "true"),
+            ("training.vocabularyTolerance", "0.1"),
+        ])
     func trainingSetting(key: String, value: String) async throws {
         func weights(_ request: RunRequest) async throws -> String {
             try await request.run(in: try scratch.store(UUID().uuidString), environment: environment).summary.weightsHash

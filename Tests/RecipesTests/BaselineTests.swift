@@ -95,6 +95,17 @@ struct BaselineTests {
         #expect(metrics["clip_ratio/high_mean"].map { $0 > 0 } == true)
     }
 
+    @Test("GRPO in mini-batches takes more steps on as many sequences, and the later ones off-policy")
+    func miniBatches() async throws {
+        func metrics(_ parts: Int) async throws -> [String: Double] {
+            let recipe = Self.grpo { ($0.steps, $0.miniBatches) = (1, parts) }
+            return try #require(try await TestRun(recipe: recipe, generations: 1).undisturbed().generations.first?.metrics)
+        }
+        let (whole, divided) = (try await metrics(1), try await metrics(3))
+        #expect(whole["train/steps"] == 1 && divided["train/steps"] == 3, "\(divided)")
+        #expect(whole["frac_reward_zero_std"] == divided["frac_reward_zero_std"] && whole["ratio/mean"] != divided["ratio/mean"])
+    }
+
     @Test("GRPO refuses clip bounds that cannot act")
     func noEffect() {
         var settings = GRPO.Settings()

@@ -148,6 +148,16 @@ extension SelfTaughtRecipe {
 extension Workshop {
     /// One generation of a recipe; one that claims to need no verifier gets the blind workshop, even if it also accepts the full one.
     public nonisolated func follow(_ recipe: any Recipe) async throws {
+        guard trainingSettings.quantized, let quantizable = policy as? any QuantizablePolicy else { return try await run(recipe) }
+        await quantizable.setQuantized(true)
+        do { try await run(recipe) } catch {
+            await quantizable.setQuantized(false)
+            throw error
+        }
+        await quantizable.setQuantized(false)
+    }
+
+    private nonisolated func run(_ recipe: any Recipe) async throws {
         if let recipe = recipe as? any SelfTaughtRecipe {
             try await recipe.improve(in: blind)
         } else {

@@ -161,6 +161,12 @@ public struct TrainingSettings: SettingsGroup {
     @Setting("share of the lowest blocks, rounded down, in which a local adapter does not learn; shortens the backward pass", 0...0.9)
     package var frozenShare = 0.0
 
+    @Setting("let a local adapter sample and learn on a copy of the model in 8 bits, which is faster; evaluations use the model itself")
+    package var quantized = false
+
+    @Setting("probability of unlikely tokens that a local adapter's backward pass may leave out at each position; 0 = none", 0...0.1)
+    package var vocabularyTolerance = 0.0
+
     /// Every sequence is computed whole, and all blocks learn by AdamW.
     public init() {}
 
@@ -170,13 +176,17 @@ public struct TrainingSettings: SettingsGroup {
         sharesPrefixes = try container.decode(Bool.self, forKey: .sharesPrefixes)
         _optimizer = try container.decodeIfPresent(Setting<OptimizerKind>.self, forKey: .optimizer) ?? _optimizer
         frozenShare = try container.decodeIfPresent(Double.self, forKey: .frozenShare) ?? frozenShare
+        quantized = try container.decodeIfPresent(Bool.self, forKey: .quantized) ?? quantized
+        vocabularyTolerance = try container.decodeIfPresent(Double.self, forKey: .vocabularyTolerance) ?? vocabularyTolerance
     }
 
     /// Rejects the settings that apply only to the factors of a local adapter.
     package func refuseAdapterSettings(because reason: String) throws(SettingsError) {
         // Every training step asks, and `refuseChanges` uses reflection.
-        guard optimizer != .adamW || frozenShare > 0 else { return }
-        do { try refuseChanges(of: "optimizer", "frozenShare", because: reason) } catch { throw error.inGroup("training.") }
+        guard optimizer != .adamW || frozenShare > 0 || quantized || vocabularyTolerance > 0 else { return }
+        do { try refuseChanges(of: "optimizer", "frozenShare", "quantized", "vocabularyTolerance", because: reason) } catch {
+            throw error.inGroup("training.")
+        }
     }
 }
 

@@ -19,7 +19,7 @@ import Texts
 /// let answers = try await policy.sample([request], options: SamplingOptions(maximumTokens: 64))
 /// print(policy.decode(answers[0][0].tokens))
 /// ```
-public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy {
+public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy, QuantizablePolicy {
     /// How it was opened.
     public nonisolated let name: String
     /// The model: configuration, tokenizer, weights.
@@ -36,6 +36,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     private let mix: LearnedMix?
     /// The frequency penalty of greedy responses; samples have none, and so stay on-policy.
     private(set) var greedyPenalty: Float = 0
+    /// The sampler on the model's copy in 8 bits; nil until that is first needed.
+    private var quantizedSampler: Sampler?
 
     /// A policy over a model that was opened or made, or over an adapter of it; without a conversation it is asked in plain text.
     ///
@@ -78,7 +80,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     private init(
         _ model: ModelDirectory, name: String, conversation: ConversationEncoder, adapter: LowRankAdapter?, mix: LearnedMix? = nil,
-        form: SnapshotForm, cores: Cores
+        form: SnapshotForm, cores: Cores, quantized: Transformer? = nil
     ) {
         self.mix = mix
         self.conversation = conversation
@@ -89,6 +91,26 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         self.cores = cores
         trainer = Trainer(model.transformer, adapter: adapter, cores: cores)
         sampler = Sampler(model.transformer, adapter: adapter, cores: cores)
+        quantizedSampler = quantized.map { Sampler($0, adapter: adapter, cores: cores) }
+        if let quantized { trainer.computing = quantized }
+    }
+
+    package func setQuantized(_ isQuantized: Bool) {
+        // Weights that learn have no frozen copy; a step refuses the setting for them.
+        guard adapter != nil else { return }
+        clearPrefixCaches()
+        if isQuantized && quantizedSampler == nil {
+            quantizedSampler = Sampler(model.transformer.quantized(), adapter: adapter, cores: cores)
+        }
+        trainer.computing = (isQuantized ? quantizedSampler : nil)?.transformer ?? model.transformer
+    }
+
+    /// The sampler on the weights that the trainer computes with, so that the two agree bit for bit.
+    private var currentSampler: Sampler { quantizedSampler.flatMap { $0.transformer === trainer.computing ? $0 : nil } ?? sampler }
+
+    private func clearPrefixCaches() {
+        sampler.clearPrefixCache()
+        quantizedSampler?.clearPrefixCache()
     }
 
     /// The bytes of activations that an optimiser step over so many tokens holds at once, if its objective is separable.
@@ -172,7 +194,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         if mix?.hasRouter == true, allowed.isEmpty {
             return try await sampleInEngine(requests, options: options, constraints: nil, penalty: 0)
         }
-        return try await sample(requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, with: sampler)
+        return try await sample(requests, options: options, allowed: allowed, lastIsGreedy: lastIsGreedy, with: currentSampler)
     }
 
     /// The same with any sampler of this model.
@@ -224,8 +246,9 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         let scoring = try batch.sequences.map { try scoringSequence($0.context, $0.targets) }
         if adapter == nil || mix != nil { try batch.settings.refuseAdapterSettings(because: "no factors of an adapter are trained") }
         trainer.frozenBlocks = Int(batch.settings.frozenShare * Double(layers))
-        // The step that follows makes its contents useless, and the activations need the memory.
-        sampler.clearPrefixCache()
+        trainer.vocabularyTolerance = Float(batch.settings.vocabularyTolerance)
+        // The step that follows makes their contents useless, and the activations need the memory.
+        clearPrefixCaches()
         do {
             let value: ObjectiveValue = try await Cancellation.heeding {
                 if let mix, let router { return accumulateRouted(scoring, of: batch, objective, into: mix, by: router) }
@@ -291,7 +314,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     /// One optimiser step along the accumulated gradients.
     public func optimizerStep(_ parameters: OptimizerParameters) -> OptimizerReport {
-        sampler.clearPrefixCache()
+        clearPrefixCaches()
         let settings = AdamW.Settings(
             learningRate: parameters.learningRate, beta1: parameters.beta1, beta2: parameters.beta2, epsilon: parameters.epsilon,
             weightDecay: parameters.weightDecay, maximumNorm: parameters.maximumGradientNorm)
@@ -328,7 +351,8 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         if let adapter {
             let copy = LowRankAdapter(copying: adapter)
             return EmbeddedPolicy(
-                model, name: name, conversation: conversation, adapter: copy, form: form.sharingBase(with: copy), cores: cores)
+                model, name: name, conversation: conversation, adapter: copy, form: form.sharingBase(with: copy), cores: cores,
+                quantized: currentSampler === sampler ? nil : trainer.computing)
         }
         let copy = Transformer(model.transformer.architecture)
         copy.take(from: model.transformer)
@@ -359,7 +383,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     /// Returns to a snapshot of this model, or of this adapter of it, bit for bit; accumulated gradients are cleared.
     public func restore(_ snapshot: PolicySnapshot) throws(EmbeddedPolicyError) {
-        sampler.clearPrefixCache()
+        clearPrefixCaches()
         do {
             let weights = try SafetensorsFile(data: Data(snapshot.weights), name: "snapshot weights")
             let optimizer = try SafetensorsFile(data: Data(snapshot.optimizer), name: "snapshot optimizer")

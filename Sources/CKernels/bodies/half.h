@@ -40,7 +40,11 @@ static void kernel_narrow(long n, const float *x, uint16_t *y, long y_step) {
 
 static void kernel_widen(long n, const uint16_t *x, float *y) {
     long i = 0;
-    for (; i + 16 <= n; i += 16) v16_store(y + i, widened(*(const h16 *)(x + i)));
+    for (; i + 16 <= n; i += 16) {
+        // A cache is read from memory, and the processor's own prefetcher stops at the end of each page.
+        __builtin_prefetch(x + i + 1024);
+        v16_store(y + i, widened(*(const h16 *)(x + i)));
+    }
     if (i == n) return;
     h16 rest = {0};
     memcpy(&rest, x + i, (size_t)(n - i) * sizeof *x);

@@ -57,6 +57,20 @@ extension Transformer {
         parameters.didChange()
     }
 
+    /// A frozen copy whose matrices are rounded to 8 bits, as `WeightUse.frozenIn8Bits` would have loaded them.
+    package func quantized() -> Transformer {
+        let copy = Transformer(architecture, frozen: .int8, precision: parameters.precision)
+        for name in parameters.specifications.map(\.name) {
+            // These weights were checked when they were loaded.
+            _ = copy.parameters.write(name) { start, piece in
+                let values = parameters.values(of: name, in: start..<start + piece.count)
+                for index in values.indices { piece[index] = values[index] }
+            }
+        }
+        copy.parameters.didChange()
+        return copy
+    }
+
     /// Writes all weights to a file, atomically and without a copy of them in memory.
     public func save(to url: URL, format: SafetensorsWriter.Format = .float32) throws(SafetensorsError) {
         let arrays = storedArrays

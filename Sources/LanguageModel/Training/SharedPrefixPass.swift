@@ -62,14 +62,13 @@ extension Trainer {
     }
 
     private func forwardSharingPrefixes(_ tape: Tape, _ sequences: [ScoringSequence]) -> Tensor {
-        tape.activationLimit = activationLimit
-        tape.frozenBlocks = frozenBlocks
+        configure(tape)
         // The last target predicts nothing, so it need not pass through the model.
         let tree = PackedPrefixes(sequences.map { $0.context + $0.targets.dropLast() })
         let predicting = zip(sequences, tree.paths).flatMap { $1.suffix($0.targets.count) }
-        let (hidden, rows) = transformer.hiddenStates(tape, of: tree, at: predicting, adapter: adapter)
+        let (hidden, rows) = computing.hiddenStates(tape, of: tree, at: predicting, adapter: adapter)
         return tape.selectedLogprobs(
-            hidden, head: transformer.head, update: adapter?.head, rows: rows, targets: sequences.flatMap(\.targets))
+            hidden, head: computing.head, update: adapter?.head, rows: rows, targets: sequences.flatMap(\.targets))
     }
 }
 

@@ -24,6 +24,7 @@ public final class Trainer: Sendable {
     package let pools = PoolStack()
     private let steps = Mutex(0)
     private let frozen = Mutex(0)
+    private let shortcuts = Mutex((standIn: Transformer?.none, tolerance: Float(0)))
 
     /// Shards of a batch, which cores take without waiting for each other; few enough for long products.
     static let shards = 8
@@ -65,6 +66,28 @@ public final class Trainer: Sendable {
         }
     }
 
+    /// The model that passes go through: `transformer`, or under an adapter a copy of it in fewer bits.
+    package var computing: Transformer {
+        get { shortcuts.withLock { $0.standIn } ?? transformer }
+        set {
+            precondition(newValue === transformer || adapter?.architecture == newValue.architecture, "the copy must fit an adapter")
+            shortcuts.withLock { $0.standIn = newValue }
+        }
+    }
+
+    /// The probability of unlikely tokens that the backward pass of a frozen head may leave out at each position.
+    package var vocabularyTolerance: Float {
+        get { shortcuts.withLock { $0.tolerance } }
+        set { shortcuts.withLock { $0.tolerance = newValue } }
+    }
+
+    /// Gives a tape the limits of this trainer's passes.
+    func configure(_ tape: Tape) {
+        tape.activationLimit = activationLimit
+        tape.frozenBlocks = frozenBlocks
+        tape.vocabularyTolerance = vocabularyTolerance
+    }
+
     /// One AdamW step along the accumulated gradient, which is then cleared.
     ///
     /// A gradient that is not finite changes nothing.
@@ -89,8 +112,7 @@ public final class Trainer: Sendable {
     }
 
     func forward(_ tape: Tape, _ sequences: [ScoringSequence]) -> Tensor {
-        tape.activationLimit = activationLimit
-        tape.frozenBlocks = frozenBlocks
+        configure(tape)
         // The last target predicts nothing, so it need not pass through the model.
         let packed = PackedSequences(lengths: sequences.map { max($0.count - 1, 1) })
         var tokens: [Int32] = []
@@ -103,9 +125,9 @@ public final class Trainer: Sendable {
         }
         // Of a prompt the last block needs only keys and values. An adapter's gradient would be summed in another order without the rest.
         let dropsPrompts = adapter == nil && !rows.isEmpty && rows.count < tokens.count
-        let hidden = transformer.hiddenStates(tape, tokens: tokens, sequences: packed, adapter: adapter, rows: dropsPrompts ? rows : nil)
+        let hidden = computing.hiddenStates(tape, tokens: tokens, sequences: packed, adapter: adapter, rows: dropsPrompts ? rows : nil)
         if dropsPrompts { rows = Array(rows.indices) }
-        return tape.selectedLogprobs(hidden, head: transformer.head, update: adapter?.head, rows: rows, targets: targets)
+        return tape.selectedLogprobs(hidden, head: computing.head, update: adapter?.head, rows: rows, targets: targets)
     }
 }
 
@@ -159,7 +181,7 @@ extension Trainer {
 
     /// Renews the packed copies of all weights that change.
     func prepare(forBackward: Bool) {
-        transformer.prepare(cores: cores, forBackward: forBackward)
+        computing.prepare(cores: cores, forBackward: forBackward)
         guard let adapter else { return }
         let factors = adapter.factors
         let frozenCount = adapter.factors(belowBlock: frozenBlocks).count
@@ -301,7 +323,7 @@ extension Trainer {
         work?.advance(by: sequences.count(where: \.targets.isEmpty))
         WorkerGroup.forEach(trees.count, on: cores) { shard, workers in
             pools.lending { pool in
-                trees[shard].score(by: transformer, adapter: adapter, guidance: guidance, pool: pool, workers: workers) {
+                trees[shard].score(by: computing, adapter: adapter, guidance: guidance, pool: pool, workers: workers) {
                     targets, logprobs, completed in
                     results.withLock { for (target, logprob) in zip(targets, logprobs) { $0[target.member][target.offset] = logprob } }
                     work?.advance(by: completed)

@@ -27,6 +27,8 @@ public struct GRPO: ReinforcementRecipe {
         @Setting(.temperature, paper: "not stated") public var temperature: Float = 1
         @Setting(.maximumTokens, paper: "1,024") public var maximumTokens = 0
         @Setting(.updatesPerStep, paper: "1") public var updatesPerStep = 1
+        @Setting("optimiser steps among which the groups of a batch are divided; a larger batch is sampled faster (paper: 1)", 1...1000)
+        public var miniBatches = 1
         @Setting("how far the ratio may fall below 1 (paper: ε, not stated; PPO 0.2)", 0...1) public var clipLow = 0.2
         @Setting("how far the ratio may rise above 1 (paper: ε, not stated; PPO 0.2)", 0...1000) public var clipHigh = 0.2
         @Setting(.klCoefficient, paper: "0.04") public var klCoefficient = 0.0
@@ -35,7 +37,7 @@ public struct GRPO: ReinforcementRecipe {
         public init() {}
 
         public func validateTogether() throws(SettingsError) {
-            if updatesPerStep > 1 { return }
+            if updatesPerStep > 1 || miniBatches > 1 { return }
             try refuseChanges(of: "clipLow", "clipHigh", because: "with updatesPerStep 1 the ratio is always 1, so nothing is clipped")
         }
     }

@@ -9,17 +9,22 @@ public protocol ReinforcementSettings: RecipeSettings {
     /// 0 means as many as the task's longest answer needs.
     var maximumTokens: Int { get }
     var updatesPerStep: Int { get }
+    /// The parts into which the groups of a batch are divided, each with an optimiser step of its own.
+    var miniBatches: Int { get }
     var learningRate: Float { get }
 }
 
 extension ReinforcementSettings {
     public var updatesPerStep: Int { 1 }
 
+    public var miniBatches: Int { 1 }
+
     /// A generation's budget if every response is used in every update.
     package var budget: GenerationBudget {
         .rollouts(problems: steps * problemsPerStep, samples: samplesPerProblem)
             + GenerationBudget(
-                trainedSequences: steps * problemsPerStep * samplesPerProblem * updatesPerStep, optimizerSteps: steps * updatesPerStep)
+                trainedSequences: steps * problemsPerStep * samplesPerProblem * updatesPerStep,
+                optimizerSteps: steps * updatesPerStep * min(miniBatches, problemsPerStep))
     }
 }
 
@@ -73,15 +78,22 @@ extension PracticeWorkshop {
             var batch = try await examples(groups_P, step)                                        // A_1…A_G
             if batch.isEmpty { continue }
             if let anchor { batch = try await blind.scored(batch, by: anchor) }
-            for _ in 0..<settings.updatesPerStep {
+            for part in repeatElement(TrainingExample.divided(batch, into: settings.miniBatches), count: settings.updatesPerStep).joined() {
                 try await blind.step(                                                             // θ ← θ − η ∇L
-                    on: batch, objective: objective, optimizer: OptimizerParameters(learningRate: settings.learningRate))
+                    on: part, objective: objective, optimizer: OptimizerParameters(learningRate: settings.learningRate))
             }
         }
     }
 }
 
 extension TrainingExample {
+    /// The examples in at most so many parts, with about equally many whole groups in each.
+    fileprivate static func divided(_ batch: [TrainingExample], into parts: Int) -> [[TrainingExample]] {
+        let groups = Set(batch.map(\.sequence.group)).sorted()
+        let part = Dictionary(uniqueKeysWithValues: groups.enumerated().map { ($1, $0 * parts / groups.count) })
+        return Dictionary(grouping: batch) { part[$0.sequence.group, default: 0] }.sorted { $0.key < $1.key }.map(\.value)
+    }
+
     /// Responses with advantages (r − mean r) / std r within their group; responses without a reward are left out.
     static func compared(_ groups_P: [[Attempt]], by reward_PG: [[Double?]]) -> [TrainingExample] {
         zip(groups_P, reward_PG).enumerated().flatMap { group, judged in

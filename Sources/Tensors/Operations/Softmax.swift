@@ -79,7 +79,9 @@ extension Tape {
         precondition(rows.allSatisfy { $0 >= 0 && $0 < x.rows }, "a row is outside 0..<\(x.rows)")
         precondition(targets.allSatisfy { $0 >= 0 && $0 < V }, "a token is outside 0..<\(V)")
         let y = make([n], requiresGradient: x.requiresGradient || head.requiresGradient || update.map(learns) ?? false)
-        let keepsLogits = isRecording && keepsLogits && update == nil && n * V <= Self.logitsKept
+        // The likely tokens of each row, if the backward pass needs no others.
+        var likely: [LikelyTokens]? = isRecording && vocabularyTolerance > 0 && update == nil && head.frozen != nil ? [] : nil
+        let keepsLogits = isRecording && keepsLogits && likely == nil && update == nil && n * V <= Self.logitsKept
         let chunk = max(1, keepsLogits ? n : min(n, max(Self.rowsAtLeast, Self.logitsAtOnce / V)))
         let gathered = pool.storage(n * C)
         unsafe gather(rows, of: x.base, width: C, into: gathered.base)
@@ -97,8 +99,24 @@ extension Tape {
                     rows.count, V, logits.base + rows.lowerBound * V, Array(targets[first..<first + rows.count]), y.base + first,
                     logsumexps.base + first)
             }
+            guard likely != nil else { continue }
+            let found = mapRows(m) { [vocabularyTolerance] row in
+                unsafe LikelyTokens(
+                    logits.base + row * V, count: V, logsumexp: logsumexps.base[start + row], tolerance: vocabularyTolerance)
+            }
+            if LikelyTokens.areFew(found, of: V) { likely? += found } else { likely = nil }
         }
         withExtendedLifetime(logits) {}
+        if let likely, let frozen = head.frozen {
+            unsafe record(y) { [self] dy in
+                guard wantsGradient(x), likely.count == n else { return }
+                let dGathered = pool.storage(n * C)
+                unsafe LikelyTokens.writeGradient(of: likely, targets: targets, slopes: dy, head: frozen, to: dGathered.base, on: self)
+                unsafe scatter(dGathered.base, width: C, onto: rows, of: zeroedGradient(of: x))
+                withExtendedLifetime(dGathered) {}
+            }
+            return y
+        }
         let kept = keepsLogits ? logits : nil
         unsafe record(y) { [self] dy in
             nonisolated(unsafe) let dy = unsafe dy
