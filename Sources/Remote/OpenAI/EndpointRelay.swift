@@ -14,7 +14,7 @@ package final class EndpointRelay: Sendable {
     private let capacity: Int
     private let key: Secret?
     /// The features that only a relay uses; `hasResponses` is nil until a client needs that route.
-    private let features = Mutex<(hasResponses: Bool?, takesStreamOptions: Bool)>((nil, true))
+    private let features = Mutex<(hasResponses: Bool?, takesStreamOptions: Bool, statesReasons: Bool)>((nil, true, false))
     /// The open requests, and the last fault that the owner was told of.
     private let state = Mutex<(open: Int, fault: String?)>((0, nil))
 
@@ -41,6 +41,12 @@ package final class EndpointRelay: Sendable {
 
     /// Asks no more streams for their token counts.
     func leaveOutStreamOptions() { features.withLock { $0.takesStreamOptions = false } }
+
+    /// Whether the endpoint has ended a streamed text with a finish reason, so that one without was cut off.
+    var statesFinishReasons: Bool { features.withLock { $0.statesReasons } }
+
+    /// Expects a finish reason of all later streamed texts.
+    func expectFinishReasons() { features.withLock { $0.statesReasons = true } }
 
     /// Whether the endpoint has the route `responses`; the first call finds that out with a request of its own.
     ///

@@ -53,7 +53,9 @@ package final class RelayedCalls: Sendable {
         var asksForUsage = request["stream"] == "true" && relay.takesStreamOptions
         var unwanted: Set<RequestField> = []
         var added: Set<RequestField> = []
-        let events = EventStream(isOfResponses: forResponses) { [relay] in receive(relay.hidingKey(in: $0)) }
+        let events = EventStream(isOfResponses: forResponses, expectsReasons: relay.statesFinishReasons) { [relay] in
+            receive(relay.hidingKey(in: $0))
+        }
         func post() async throws -> Reply {
             var request = request
             if forResponses {
@@ -83,6 +85,7 @@ package final class RelayedCalls: Sendable {
         }
         if let error = events.error { throw relay.failure(inStream: error) }
         if events.hasBegun {
+            if events.hasStoppedText { relay.expectFinishReasons() }
             if events.isComplete { return nil }
             throw relay.failure(.inconsistent(url: relay.policy.address.url, reason: "its stream ended before the answer did"))
         }

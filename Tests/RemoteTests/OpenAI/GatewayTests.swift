@@ -2,6 +2,7 @@ import Autodidact
 import Foundation
 import Synchronization
 import Testing
+import Texts
 
 @testable import Remote
 
@@ -37,8 +38,10 @@ struct GatewayTests {
         #expect(meter.spent == Spending(calls: calls) && log.lines.withLock { $0.isEmpty })
     }
 
-    private static func read(_ events: [String], isOfResponses: Bool = false) -> (isComplete: Bool, passed: Int) {
-        let stream = EventStream(isOfResponses: isOfResponses) { _ in }
+    private static func read(_ events: [String], isOfResponses: Bool = false, expectsReasons: Bool = false) -> (
+        isComplete: Bool, passed: Int
+    ) {
+        let stream = EventStream(isOfResponses: isOfResponses, expectsReasons: expectsReasons) { _ in }
         stream.add(Data(events.map { "data: " + $0 }.joined(separator: "\n\n").utf8))
         stream.finish()
         return (stream.isComplete, stream.count)
@@ -54,6 +57,25 @@ struct GatewayTests {
         let whole = [[chunk(0), "[DONE]"], [chunk(0), chunk(0, stop), usage], [chunk(0, stop), chunk(1, stop), chunk(0)]]
         let broken = [[chunk(0)], [chunk(0, #""""#)], [chunk(0), usage], [chunk(1), chunk(0, stop)], [chunk(0), #"{"choices": [{"fin"#]]
         #expect(whole.allSatisfy { Self.read($0).isComplete } && !broken.contains { Self.read($0).isComplete })
+    }
+
+    @Test("a chat's [DONE] is not passed on if a choice without a finish reason was cut off")
+    func cutBeforeDone() {
+        func call(_ arguments: String) -> String {
+            let function = #"{"arguments": \#(JSONNode.string(arguments).text)}"#
+            return #"{"choices": [{"index": 0, "delta": {"tool_calls": [{"index": 0, "function": \#(function)}]}}]}"#
+        }
+        for cut in [#"{"amount": 12"#, #"{"a": "}"#, #"{"a": "\"}"#, #"{"a": [{}]"#, "{}{"] {
+            #expect(Self.read([call(cut), "[DONE]"]) == (false, 1), "\(cut)")
+        }
+        #expect(Self.read([call(#"{"a": "{\"#), call(#"\"}"#), "[DONE]"], expectsReasons: true) == (true, 3))
+        #expect(Self.read([call("{"), #"{"choices": [{"index": 0, "finish_reason": "length"}]}"#, "[DONE]"]) == (true, 3))
+        #expect(Self.read([call(""), "[DONE]"]) == (true, 2))
+        #expect(Self.read([call(""), "[DONE]"], expectsReasons: true) == (false, 1))
+        let text = #"{"choices": [{"index": 0, "delta": {"content": "You should"}}]}"#
+        #expect(Self.read([text, "[DONE]"]) == (true, 2))
+        #expect(Self.read([text, "[DONE]"], expectsReasons: true) == (false, 1))
+        #expect(Self.read([text, #"{"choices": [{"index": 1, "finish_reason": "stop"}]}"#, "[DONE]"]) == (false, 2))
     }
 
     @Test("a response's stream is whole only with its last event, before which no [DONE] is passed on")
