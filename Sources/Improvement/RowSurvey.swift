@@ -101,6 +101,7 @@ struct RowSurvey {
     func stream() throws -> RowStream {
         var stream = try RowStream(path: path, promptColumns: headerNames, tokenColumns: tokenColumns)
         stream.keepsEmptyRows = true
+        stream.keepsMarks = layout.keepsText == true
         return stream
     }
 

@@ -36,6 +36,8 @@ public struct RowFile: Sendable {
         /// The number of bytes before it in its line.
         package var indent = 0
         package let json: ArraySlice<UInt8>
+        /// The row of delimited text with the byte order marks that begin its cells; nil if there are none.
+        package var markedJSON: [UInt8]?
     }
 
     /// The maximum size of a file in bytes, before and after decompression.
@@ -91,7 +93,9 @@ public struct RowFile: Sendable {
                 layout = first == UInt8(ascii: "[") ? .array : isLines && all.count > 1 ? .lines : .other
             } else {
                 let table = try DelimitedRows(text, names: columns)
-                all = table.rows.enumerated().map { Row(number: $0.element.line, place: $0.offset + 1, json: $0.element.json[...]) }
+                all = table.rows.enumerated().map { place, row in
+                    Row(number: row.line, place: place + 1, json: row.json[...], markedJSON: table.markedRows[row.line])
+                }
                 (faults, layout, numbers) = (table.faults, .delimited(table.separator), table.numbers)
                 inferred = table.inferredNames
             }

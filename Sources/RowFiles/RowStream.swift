@@ -34,6 +34,8 @@ package struct RowStream: Sendable {
     package private(set) var firstRewrittenRow: Int?
     /// Whether a table's empty rows and repeated headers are streamed too, as rows without members.
     package var keepsEmptyRows = false
+    /// Whether the `fields` of delimited text keep the byte order marks that begin its cells.
+    package var keepsMarks = false
 
     private let path: String
     private var source = Source.rows([])
@@ -198,7 +200,8 @@ package struct RowStream: Sendable {
             defer { source = .delimited(table) }
             guard let (line, cells, isData) = try table.next(keepsEmptyRows: keepsEmptyRows) else { return nil }
             let json = table.header.json(of: isData ? cells : [], wholeNumbers: table.wholeNumbers)
-            return try streamed(RowFile.Row(number: line, place: line, json: json[...]), cells: cells)
+            let written = keepsMarks ? table.marks.restored(in: cells) : cells
+            return try streamed(RowFile.Row(number: line, place: line, json: json[...]), cells: written)
         case .sheet(let sheet, let next):
             guard next < sheet.records.count else { return nil }
             let (number, cells) = sheet.records[next]
@@ -306,6 +309,8 @@ private struct DelimitedStream: Sendable {
     private(set) var header: DelimitedHeader
     private(set) var wholeNumbers = WholeNumberColumns(count: 0)
     private(set) var firstSkippedLine: Int?
+    /// The byte order marks of the latest record.
+    private(set) var marks = CellMarks()
     private var window: TextWindow
     private var reader: RecordReader
     /// The first record of a table without a header.
@@ -370,6 +375,7 @@ private struct DelimitedStream: Sendable {
             }
             // A quote that stays open in a full window is text, but quotes beyond the window count again.
             reader = RecordReader(attempt.rest, line: attempt.line)
+            marks = attempt.marks
             guard let record else { return nil }
             if !skipsBlank || !Self.isBlank(record.cells) { return record }
         }

@@ -5,6 +5,8 @@
 struct DelimitedRows {
     /// The rows, each with the number of its first line.
     private(set) var rows: [(line: Int, json: [UInt8])] = []
+    /// The rows in which a cell begins with a byte order mark, with those marks, by line.
+    private(set) var markedRows: [Int: [UInt8]] = [:]
     /// Lines that cannot be read.
     private(set) var faults: [(line: Int, fault: TaskFileFault)] = []
     /// The byte between cells; 0 if there is one column, whose cells may contain anything.
@@ -26,7 +28,9 @@ struct DelimitedRows {
         while isQuiz, let record = ahead.nextRecord(between: separator) { isQuiz = header.fitsQuiz(record.cells) }
         try header.settle(isQuiz: isQuiz, columns: names)
         var records: [(line: Int, cells: [String])] = isQuiz ? [(header.line, header.written)] : []
+        var marks: [Int: CellMarks] = [:]
         while let record = reader.nextRecord(between: separator) {
+            if !reader.marks.isEmpty { marks[record.line] = reader.marks }
             do {
                 if let cells = try header.cells(of: record.cells) { records.append((record.line, cells)) }
             } catch {
@@ -38,6 +42,9 @@ struct DelimitedRows {
         var whole = WholeNumberColumns(count: header.names.count)
         for record in records where !whole.isSettled { whole.note(record.cells) }
         rows = records.map { ($0.line, header.json(of: $0.cells, wholeNumbers: whole)) }
+        for (line, cells) in records {
+            if let found = marks[line] { markedRows[line] = header.json(of: found.restored(in: cells), wholeNumbers: whole) }
+        }
     }
 }
 

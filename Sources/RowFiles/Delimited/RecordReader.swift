@@ -10,6 +10,8 @@ struct RecordReader: Sendable {
     private(set) var openQuote: Int?
     /// Whether quotes are text from here on.
     private(set) var isPlain = false
+    /// The byte order marks that were removed from the cells of the latest record.
+    private(set) var marks = CellMarks()
 
     init(_ bytes: ArraySlice<UInt8>, line: Int = 1) {
         (self.bytes, position, self.line) = (bytes, bytes.startIndex, line)
@@ -34,8 +36,9 @@ struct RecordReader: Sendable {
         guard position < bytes.endIndex, openQuote == nil else { return nil }
         let start = line
         var cells: [String] = []
+        marks = CellMarks()
         while true {
-            cells.append(cell(before: separator).withoutByteOrderMark)
+            cells.append(marks.removing(from: cell(before: separator), at: cells.count))
             guard position < bytes.endIndex else { return (start, cells) }
             let end = bytes[position]
             position += 1
@@ -48,7 +51,7 @@ struct RecordReader: Sendable {
 
     /// Reads the next cell, up to its separator or line end.
     private mutating func cell(before separator: UInt8) -> String {
-        if rest.starts(with: "\u{FEFF}".utf8) { position += 3 }
+        if rest.starts(with: "\u{FEFF}\"".utf8) { position += 3 }
         let isQuoted = !isPlain && position < bytes.endIndex && bytes[position] == UInt8(ascii: "\"")
         if isQuoted, let text = quoted(before: separator) { return text }
         let text = bytes[position...].prefix { $0 != separator && !$0.isLineEnd }
@@ -99,6 +102,25 @@ struct RecordReader: Sendable {
 
     private static func lineEnds(in text: ArraySlice<UInt8>) -> Int {
         zip(text, text.dropFirst() + [0]).count { $0 == UInt8(ascii: "\n") || $0 == UInt8(ascii: "\r") && $1 != UInt8(ascii: "\n") }
+    }
+}
+
+/// The byte order marks at the start of a record's cells, which only offsets count.
+struct CellMarks: Sendable {
+    private var counts: [Int: Int] = [:]
+
+    var isEmpty: Bool { counts.isEmpty }
+
+    /// Returns a cell without its marks, and notes them.
+    mutating func removing(from cell: String, at column: Int) -> String {
+        guard cell.unicodeScalars.first == "\u{FEFF}" else { return cell }
+        counts[column] = cell.unicodeScalars.prefix { $0 == "\u{FEFF}" }.count
+        return cell.withoutByteOrderMark
+    }
+
+    /// The cells with their marks.
+    func restored(in cells: [String]) -> [String] {
+        cells.enumerated().map { String(repeating: "\u{FEFF}", count: counts[$0.offset] ?? 0) + $0.element }
     }
 }
 

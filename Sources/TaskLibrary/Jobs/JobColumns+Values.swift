@@ -12,9 +12,10 @@ extension JobColumns {
         var restored = members
         for (name, json) in written() where Self.key(name) != Self.key(answer ?? impliedAnswer ?? "") {
             guard json.unicodeScalars.starts(with: "\"\u{FEFF}".unicodeScalars) || json.prefix(7).lowercased() == "\"\\ufeff",
-                let own = members.keys.filter({ Self.key($0) == Self.key(name) }).min(), case .string(let text)? = members[own]
+                let own = members.keys.filter({ Self.key($0) == Self.key(name) }).min(), case .string(let text)? = members[own],
+                case .string(let marked)? = try? JSONNode.read(json, keepsNumbers: true)
             else { continue }
-            restored[own] = .string("\u{FEFF}" + text)
+            restored[own] = .string(String(marked.unicodeScalars.prefix { $0 == "\u{FEFF}" }) + text)
         }
         return restored
     }

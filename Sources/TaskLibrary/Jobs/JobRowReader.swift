@@ -35,7 +35,8 @@ struct JobRowReader {
     func row(_ source: RowFile.Row, _ fields: JobFields, as reading: RowReading) throws(TaskFileFault) -> Job.Row? {
         let columns = header.columns
         let whole = columns.restoringMarks(in: fields.members) {
-            (JSONNode.parts(of: String(decoding: source.json, as: UTF8.self)) ?? []).map { (name: $0.name ?? "", json: $0.text) }
+            let json = String(decoding: source.markedJSON?[...] ?? source.json, as: UTF8.self)
+            return (JSONNode.parts(of: json) ?? []).map { (name: $0.name ?? "", json: $0.text) }
         }
         guard let question = try columns.question(in: fields), let asked = try columns.conversation(in: whole, kind: header.kind) else {
             return nil

@@ -7,11 +7,12 @@ import Texts
 
 @Suite("Rows that are streamed and written again")
 struct RowStreamTests {
-    private func read(_ bytes: [UInt8], chunkSize: Int = 7) throws -> (stream: RowStream, rows: [StreamedRow]) {
+    private func read(_ bytes: [UInt8], chunkSize: Int = 7, keepsMarks: Bool = false) throws -> (stream: RowStream, rows: [StreamedRow]) {
         let place = FileManager.default.temporaryDirectory.appendingPathComponent("stream-\(UUID().uuidString)")
         try Data(bytes).write(to: place)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(at: place) } }
         var stream = try RowStream(path: place.path, promptColumns: ["message"], chunkSize: chunkSize, headSize: 64)
+        stream.keepsMarks = keepsMarks
         var rows: [StreamedRow] = []
         while case let more = try stream.next(3), !more.isEmpty { rows += more }
         return (stream, rows)
@@ -51,6 +52,23 @@ struct RowStreamTests {
         #expect(rows.count >= 20 && rows.map(\.number) == file.rows.map(\.number))
         #expect(try rows.map(\.members) == file.rows.map { try $0.members() })
         #expect(stream.unit == file.unit && stream.encodingGuess?.name == file.encodingGuess?.name)
+    }
+
+    @Test("offsets count the byte order marks that begin a cell, but not those that begin a line")
+    func marksOfCells() throws {
+        func marked(_ text: String) -> String { text.replacing("~", with: "\u{FEFF}") }
+        let bytes = Array(marked("~message,id\n\"~a\",1\n~b,2\n~message,id\n\"~~c\",3\nd,~4\n").utf8)
+        let expected = [["~a", "1"], ["b", "2"], ["~~c", "3"], ["d", "~4"]].map { $0.map { JSONNode.string(marked($0)) } }
+        var columns = JobColumns(prompt: ["message"])
+        columns.keepsText = true
+        let rows = try read(bytes, keepsMarks: true).rows
+        let restored = rows.map { row in columns.restoringMarks(in: row.members) { row.fields } }
+        #expect(restored.map { [$0["message"] ?? .null, $0["id"] ?? .null] } == expected)
+        #expect(try read(bytes).rows.map { $0.fields[0].json } == [#""a""#, #""b""#, #""c""#, #""d""#])
+        let file = try RowFile(bytes, named: "rows", columns: ColumnNames(whole: ["message"]))
+        #expect(file.rows.allSatisfy { !$0.json.contains(0xEF) })
+        let whole = try file.rows.map { try JSONNode.read(String(decoding: $0.markedJSON ?? Array($0.json), as: UTF8.self)) }
+        #expect(whole.map { [$0[["message"]] ?? .null, $0[["id"]] ?? .null] } == expected)
     }
 
     @Test("keep repetitions, and their fields as written")
