@@ -7,6 +7,7 @@ import Testing
 import Texts
 
 @testable import Improvement
+@testable import RowFiles
 @testable import TaskLibrary
 
 @Suite("Logs of a model's use as rows")
@@ -172,6 +173,35 @@ struct LogTests {
         let prepared = try await scratch.job("out.jsonl", Array(lines.suffix(Self.count))) { $0.file = scratch.folder.path }
         #expect(prepared.job.rows.count == Self.count)
         #expect(try await CheckRequest(task: TaskRequest(scratch.folder.path)).run().problems == Self.count)
+    }
+
+    /// A gzip file with a member for each line.
+    private static func gzip(_ lines: [String]) throws -> [UInt8] {
+        func little(_ number: Int, _ count: Int) -> [UInt8] { (0..<count).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) } }
+        return try lines.flatMap { line -> [UInt8] in
+            let bytes = Array((line + "\n").utf8)
+            let header: [UInt8] = [0x1F, 0x8B, 8, 0, 0, 0, 0, 0, 0, 0, 1]
+            let sum = Int(try Zlib.crc32(bytes[...]))
+            return Array([header, little(bytes.count, 2), little(~bytes.count, 2), bytes, little(sum, 4), little(bytes.count, 4)].joined())
+        }
+    }
+
+    @Test("each file of a batch may be gzipped, and a damaged one is named", arguments: [[0], [1], [2], [0, 1, 2]])
+    func gzippedBatch(packed: [Int]) async throws {
+        let scratch = try Scratch()
+        let lines = Self.lines(in: "batch")
+        let failure = #"{"id": "batch_req_0", "custom_id": "r0", "response": null, "error": {"code": "batch_expired"}}"#
+        let files = [Array(lines.prefix(Self.count)), Array(lines.suffix(Self.count).dropLast()), [failure]]
+        for (index, rows) in files.enumerated() {
+            let bytes = packed.contains(index) ? try Self.gzip(rows) : Array(rows.joined(separator: "\n").utf8)
+            try Data(bytes).write(to: URL(fileURLWithPath: scratch.path("\(index).jsonl" + (packed.contains(index) ? ".gz" : ""))))
+        }
+        defer { withExtendedLifetime(scratch) {} }
+        let check = CheckRequest(task: TaskRequest(scratch.folder.path))
+        #expect(try await check.run().problems == Self.count - 1)
+        try Data(try Self.gzip([failure]).dropLast(20)).write(to: URL(fileURLWithPath: scratch.path("cut.jsonl.gz")))
+        let message = await refusal { _ = try await check.run() }
+        #expect(message.contains("cut.jsonl.gz") && message.contains("compress it again"))
     }
 
     @Test("a server's journal is a log")

@@ -42,21 +42,27 @@ package struct JobFiles: Sendable, Codable {
             }
             return found.first.map { folder + $0 }
         }
-        if !tables.isEmpty, try tables.allSatisfy({ try Self.isOfBatch(folder + $0) }) {
+        let isBatch = Result { try !tables.isEmpty && tables.allSatisfy { try Self.isOfBatch(folder + $0) } }
+        if case .success(true) = isBatch {
             batchFiles = tables.map { folder + $0 }
             return
         }
         guard let train = try file(named: ["train", "training"]) else {
+            // A damaged file matters only if the folder has no other rows.
+            if case .failure(let error) = isBatch { throw error }
             throw BadInput("the folder '\(path)' has no file with 'train' in its name; name the file to learn from")
         }
         rows = train
         if test == nil { foundTests = try [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]].compactMap(file) }
     }
 
-    /// Whether a file begins with a line of a batch.
+    /// Whether a file begins with a line of a batch, plain or gzipped.
     private static func isOfBatch(_ path: String) throws -> Bool {
-        guard path.lowercased().hasSuffix(".jsonl"), let handle = FileHandle(forReadingAtPath: path) else { return false }
-        let start = String(decoding: try handle.read(upToCount: 1 << 16) ?? Data(), as: UTF8.self)
+        guard [".jsonl", ".gz"].contains(where: path.lowercased().hasSuffix), let handle = FileHandle(forReadingAtPath: path) else {
+            return false
+        }
+        let bytes = [UInt8](try handle.read(upToCount: 1 << 22) ?? Data())
+        let start = String(decoding: try RowFile.unpacked(first: 1 << 16, of: bytes, named: path), as: UTF8.self)
         return start.contains("\"custom_id\"") && ["\"method\"", "\"status_code\"", "\"batch_req_"].contains(where: start.contains)
     }
 

@@ -321,6 +321,7 @@ extension JobFiles {
     /// The content of one of the files; a journal and a folder of batches are read as a log.
     fileprivate func read(_ path: String) throws -> JobReader.File {
         guard path == rows, !batchFiles.isEmpty else { return (path, try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path)) }
-        return (path, Array(try batchFiles.map { try OpenedTask.bytes(of: $0) }.joined(separator: [UInt8(ascii: "\n")])))
+        let contents = try batchFiles.map { try RowFile.unpacked(OpenedTask.bytes(of: $0), named: $0) }
+        return (path, Array(contents.joined(separator: [UInt8(ascii: "\n")])))
     }
 }
