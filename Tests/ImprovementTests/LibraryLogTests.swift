@@ -86,6 +86,15 @@ struct LibraryLogTests {
         #expect(both.calls.count == 7 && both.flaws.isEmpty)
     }
 
+    @Test("check names each library's switch for content, and offers no verifier for a log")
+    func checkedWithoutContent() async throws {
+        let scratch = try Scratch()
+        let path = try scratch.write("spans.jsonl", try Self.lines("opentelemetry-default-spans"))
+        let message = await refusal { _ = try await CheckRequest(task: TaskRequest(path)).run() }
+        #expect(message.contains("for OpenLLMetry, set TRACELOOP_TRACE_CONTENT=true") && !message.contains("--verifier"), "\(message)")
+        withExtendedLifetime(scratch) {}
+    }
+
     @Test("a log whose every call is shortened is refused with the library's setting")
     func allShortened() async throws {
         let long = try Self.lines("litellm-spend").filter { $0.contains("chat long") }

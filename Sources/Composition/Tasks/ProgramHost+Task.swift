@@ -84,7 +84,7 @@ extension ProgramHost {
         do {
             prepared = try await PreparedJob(request, for: reading, host: self)
         } catch let error as JobError {
-            guard let refusal else { throw error }
+            guard let refusal, !error.isOfLog else { throw error }
             // The reader of jobs got past the header, so its error is the cause.
             if case .noHeader = refusal.fault, request.verifier == nil { throw error }
             if refusal.fault != .noRule { throw refusal }

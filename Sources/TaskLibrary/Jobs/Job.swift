@@ -302,6 +302,8 @@ extension Job {
 public struct JobError: Error, Hashable, Sendable, CustomStringConvertible {
     /// The message, in one sentence.
     public let description: String
+    /// Whether the file is a log of calls, which no verifier would make readable.
+    package var isOfLog = false
 
     /// An error with this sentence.
     package init(_ description: String) { self.description = description }

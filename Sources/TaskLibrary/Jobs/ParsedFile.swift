@@ -49,7 +49,12 @@ struct ParsedFile {
             notes.append("a random \(taken.count) of the \(file.rows.count) rows of \(file.name) are read; a longer --time reads more")
         }
         guard isLog else { return }
-        let log = try CallLog(rows, of: file, choice: calls)
+        let log: CallLog
+        do throws(JobError) { log = try CallLog(rows, of: file, choice: calls) } catch {
+            var refusal = error
+            refusal.isOfLog = true
+            throw refusal
+        }
         self.log = log
         file = log.file
         notes += log.notes

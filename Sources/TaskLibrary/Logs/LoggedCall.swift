@@ -19,7 +19,8 @@ struct LoggedCall {
             case .cut: "raise the token limit of the requests, so that answers end by themselves"
             case .redacted:
                 "log the content of messages too, without masks (for OpenTelemetry, set "
-                    + "OTEL_INSTRUMENTATION_GENAI_CAPTURE_MESSAGE_CONTENT, and export events as well as spans)"
+                    + "OTEL_INSTRUMENTATION_GENAI_CAPTURE_MESSAGE_CONTENT, and export events as well as spans; for OpenLLMetry, set "
+                    + "TRACELOOP_TRACE_CONTENT=true)"
             case .shortened:
                 "log whole texts (LiteLLM's spend logs truncate them at MAX_STRING_LENGTH_PROMPT_IN_DB, and OpenTelemetry at "
                     + "OTEL_ATTRIBUTE_VALUE_LENGTH_LIMIT)"
