@@ -1,4 +1,5 @@
 import Randomness
+import Synchronization
 import Tensors
 import Testing
 
@@ -20,16 +21,16 @@ struct LikelyTokensTests {
         let hidden = RandomFloats.normal(Self.rows * Self.width, SeedTree(root: 3)).map { scale * $0 }
         let x = Tensor(hidden, shape: [Self.rows, Self.width], requiresGradient: true)
         let unrelated = ParameterGradients(Parameters([]))
-        var logprobs: [Float] = []
+        let logprobs = Mutex([Float]())
         WorkerGroup.with(Cores(cores)) { workers in
             let tape = Tape(pool: BufferPool(), gradients: unrelated, workers: workers)
             tape.vocabularyTolerance = tolerance
             let targets = (0..<Self.rows).map { Int32(61 * $0) }
             let y = tape.selectedLogprobs(x, head: head, rows: Array(0..<Self.rows), targets: targets)
             tape.backward(from: y, seed: Self.slopes)
-            logprobs = y.values
+            logprobs.withLock { $0 = y.values }
         }
-        return (logprobs, x.gradientValues ?? [])
+        return (logprobs.withLock { $0 }, x.gradientValues ?? [])
     }
 
     private static func length(_ vector: some Sequence<Float>) -> Float { vector.reduce(0) { $0 + $1 * $1 }.squareRoot() }
