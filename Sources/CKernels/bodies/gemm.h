@@ -68,10 +68,8 @@ INLINE void add_products(int rows, int vectors, int transposed, long K, const fl
 // TILE_ROWS × TILE_COLUMNS outputs live in registers: 12 × 32 of AVX-512's 32, 6 × 16 of AVX2's 16. Their destination is fetched
 // into the cache while they are summed; so is the next input, of which each tile of rows asks for a part: from `ahead` on, `step`
 // floats for each k. Of a narrow matrix, as those of adapters are, only the first `columns` are computed. One of A's strides is 1.
-INLINE void product_tile(int rows, long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,
+INLINE void product_tile(int rows, int vectors, long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,
                          const float *addend, long ld_addend, const float *ahead, long step, long columns) {
-    // Few rows take the whole panel, or the multipliers would wait for each other's results.
-    const int vectors = (rows <= 2 ? CK_PANEL : TILE_COLUMNS) / 16;
     for (int half = 0; half < columns; half += 16 * vectors) {
         v16 c[TILE_ROWS][CK_PANEL / 16];
         UNROLLED for (int i = 0; i < rows; i++) UNROLLED for (int j = 0; j < vectors; j++) {
@@ -90,7 +88,11 @@ INLINE void product_tile(int rows, long K, const float *A, long row_stride, long
 #define TILE(ROWS)                                                                                                             \
     static void tile_##ROWS(long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc,        \
                             const float *addend, long ld_addend, const float *ahead, long step, long columns) {                \
-        product_tile(ROWS, K, A, row_stride, k_stride, B, C, ldc, addend, ld_addend, ahead, step, columns);                    \
+        /* Few rows take the whole panel, or the multipliers would wait for each other's results. */                           \
+        const int vectors = (ROWS <= 2 ? CK_PANEL : TILE_COLUMNS) / 16;                                                        \
+        if (ROWS == 12 && columns <= 16)                                                                                       \
+            product_tile(ROWS, 1, K, A, row_stride, k_stride, B, C, ldc, addend, ld_addend, ahead, step, columns);             \
+        else product_tile(ROWS, vectors, K, A, row_stride, k_stride, B, C, ldc, addend, ld_addend, ahead, step, columns);      \
     }
 typedef void (*tile)(long K, const float *A, long row_stride, long k_stride, const float *B, float *C, long ldc, const float *addend,
                      long ld_addend, const float *ahead, long step, long columns);
@@ -131,6 +133,9 @@ INLINE void product(long M, long N, long K, const float *A, long row_stride, lon
     }
 }
 
+// The most columns or rows of B in a product with the factors of an adapter, and the most of its numbers that stay in the cache.
+enum { NARROW = 64, CACHED_FLOATS = 1 << 17 };
+
 static void kernel_gemm(long M, long N, long K, const float *A, long lda, int transposed, const float *packed, float *C, long ldc,
                         const float *addend) {
     if (K == 0)
@@ -138,6 +143,13 @@ static void kernel_gemm(long M, long N, long K, const float *A, long lda, int tr
             if (!addend) memset(C + i * ldc, 0, (size_t)N * sizeof(float));
             else if (addend != C) memcpy(C + i * ldc, addend + i * ldc, (size_t)N * sizeof(float));
         }
+    // The products of adapters have a B that stays in the cache, and wait for A or C: these are passed through once, row by row.
+    if (!transposed && K > 0 && (K <= NARROW || N <= NARROW) && N * K <= CACHED_FLOATS) {
+        for (long i = 0; i < M; i += TILE_ROWS)
+            product(M - i < TILE_ROWS ? M - i : TILE_ROWS, N, K, A + i * lda, lda, 1, packed, K, C + i * ldc, ldc,
+                    addend ? addend + i * ldc : 0, ldc);
+        return;
+    }
     long strip = transposed ? CK_STRIP : K;
     for (long k0 = 0; k0 < K; k0 += strip) {
         long k = K - k0 < strip ? K - k0 : strip;
