@@ -13,13 +13,14 @@ package enum TextEncoding {
     }
 
     /// UTF-8 without the byte order marks that joined files leave: at the start of a line, and after a closing bracket.
-    package static func withoutInnerMarks(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    ///
+    /// - Parameter previous: The byte before the text, if it is a chunk of a longer one.
+    package static func withoutInnerMarks(_ text: ArraySlice<UInt8>, after previous: UInt8? = nil) -> ArraySlice<UInt8> {
         var (kept, start, place) = ([UInt8](), text.startIndex, text.startIndex)
         while let found = text[place...].firstIndex(of: 0xEF) {
             place = found + 1
-            guard text[found...].starts(with: [0xEF, 0xBB, 0xBF]), found == start || "\n\r}]".utf8.contains(text[found - 1]) else {
-                continue
-            }
+            let before = found == text.startIndex ? previous : found == start ? nil : text[found - 1]
+            guard text[found...].starts(with: [0xEF, 0xBB, 0xBF]), before.map("\n\r}]".utf8.contains) ?? true else { continue }
             kept += text[start..<found]
             (start, place) = (found + 3, found + 3)
         }

@@ -20,6 +20,8 @@ struct TextChunks: Sendable {
     private let chunkSize: Int
     private var offset: UInt64 = 0
     private var encoding = Encoding.utf8
+    /// The last byte of the latest chunk.
+    private var previous: UInt8?
 
     /// Finds the encoding of a file that begins with `start`.
     ///
@@ -52,7 +54,10 @@ struct TextChunks: Sendable {
 
     /// The next chunk; nil at the end of the file.
     mutating func next() throws(TaskFileFault) -> [UInt8]? {
-        try nextText().map { Array(TextEncoding.withoutInnerMarks($0[...])) }
+        guard let text = try nextText() else { return nil }
+        let kept = Array(TextEncoding.withoutInnerMarks(text[...], after: previous))
+        previous = kept.last ?? previous
+        return kept
     }
 
     private mutating func nextText() throws(TaskFileFault) -> [UInt8]? {
