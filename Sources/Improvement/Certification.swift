@@ -17,10 +17,14 @@ struct Certification {
         let test = Self.answers(in: measured.after, of: measured)
         let training = job.rows.filter { $0.split == .train }
         let meaning = MeaningCheck(validation: validation.compactMap { $0?.embedding })
-        let novelty = NoveltyCheck(
-            training: training.map(\.prompt), validation: job.answered(.heldOut).map(\.prompt), isOnlyCheck: meaning == nil)
+        let ignoresTools = job.header.codec?.callsTools == true
+        func text(of row: Job.Row) -> String {
+            row.conversation.flatMap { ignoresTools ? AskedConversation($0.turns).transcript : nil } ?? row.prompt
+        }
+        let novelty = NoveltyCheck(training: training.map(text), validation: job.answered(.heldOut).map(text), isOnlyCheck: meaning == nil)
         var rule = SureRule(accuracy: accuracy, novelty: novelty, meaning: meaning, hasFairTest: hasFairTest)
         rule.mostTurns = training.map { $0.conversation.map(SureRule.turns) ?? 1 }.max()
+        rule.ignoresTools = ignoresTools ? true : nil
         func samples(_ episodes: [Episode], _ answers: [RowAnswer?]) -> [LearnThenTest.Sample] {
             zip(episodes, answers).map { episode, answer in
                 let confidence = answer.flatMap { rule.probability(of: $0, to: FinalTest.question(of: episode.problem)) }

@@ -55,7 +55,6 @@ struct BriefTrialTests {
         var request = ImprovementRequest(file: try scratch.write("rows.csv", ["text,label"] + rows), seconds: 600, model: "seedling")
         request.embeddings = "words"
         request.admitsPredictors = true
-        request.settings = ["recipe.steps=2", "recipe.sequencesPerStep=1"]
         let world = World(clock: TickingClock(), disk: SystemDisk())
         let stopping = RunEnvironment(modelsFolder: Scratch.models, world: world) { note in
             if note.hasPrefix("Stage 1:") { unsafe withUnsafeCurrentTask { unsafe $0?.cancel() } }

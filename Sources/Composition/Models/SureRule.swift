@@ -17,6 +17,8 @@ package struct SureRule: Sendable, Hashable, Codable {
     private let hasFairTest: Bool?
     /// The most messages of the user in a training row, since a longer history can outweigh the newest; nil in earlier releases.
     package var mostTurns: Int?
+    /// True if the definitions of tools are constant, so that they are no part of the words that are judged.
+    package var ignoresTools: Bool?
 
     /// A rule that has no threshold yet.
     package init(accuracy: Double, novelty: NoveltyCheck, meaning: MeaningCheck?, hasFairTest: Bool) {
@@ -35,12 +37,16 @@ package struct SureRule: Sendable, Hashable, Codable {
 
     /// Whether a question, with its response and its embedding, is like the rows of the job.
     package func isFamiliar(_ question: AskedConversation, answeredWith response: String, embedding: [Float]?) -> Bool {
-        hasUsualTurns(question) && !novelty.isNovel(question.transcript, answeredWith: response)
+        hasUsualTurns(question) && !novelty.isNovel(text(of: question), answeredWith: response)
             && meaning?.admits(embedding ?? []) != false
     }
 
     /// Whether any response to a question could be sure.
-    package func admits(_ question: AskedConversation) -> Bool { hasUsualTurns(question) && !novelty.isNovel(question.transcript) }
+    package func admits(_ question: AskedConversation) -> Bool { hasUsualTurns(question) && !novelty.isNovel(text(of: question)) }
+
+    private func text(of question: AskedConversation) -> String {
+        ignoresTools == true ? AskedConversation(question.turns).transcript : question.transcript
+    }
 
     private func hasUsualTurns(_ question: AskedConversation) -> Bool { Self.turns(of: question) <= mostTurns ?? .max }
 

@@ -125,7 +125,7 @@ struct LoggedCall {
         guard let first = items.first, isOfModel(first) else {
             let isOtherBody = body[["model"]] != nil && (body[["usage"]] ?? body[["results"]]) != nil || body[["candidates"]] != nil
             let isStream = ["data: {", "event: "].contains(where: written.anything.hasPrefix)
-            if isOtherBody || isStream || items.first?[["choices"]] != nil { throw .unreadable }
+            if isOtherBody || isStream || body.elements?.first?[["choices"]] != nil { throw .unreadable }
             // The log has only the answer, which may itself be JSON.
             return [.object(["role": .string("assistant"), "content": .string(written.anything)])]
         }
