@@ -109,6 +109,33 @@ class RepairScreen:
         return figures | {key: second[key] for key in ("made", "fixed", "broken")}
 
 
+def trained(bench: Bench, setting: str, train: Path, recipe: str, changes: str, seed: int) -> Row:
+    """The result of one generation, in the store beside the file. A change without a group is a setting of the recipe."""
+    settings = [*STAGE, *(change if change.startswith("training.") else f"recipe.{change}" for change in changes.split())]
+    options = ["--task", str(train), "--model", SETTINGS[setting].model, "--seed", str(seed), "--store", str(train.parent / "store")]
+    return bench.call(setting, "run", recipe, *options, "--set", *settings)
+
+
+@dataclass(frozen=True)
+class Timing:
+    """The seconds of GRPO for 128 responses to puzzles, with several seeds. Only another timing may run beside it."""
+
+    label: str
+    changes: str
+    setting: str = "puzzles"
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-timing-{self.label}"
+
+    def measure(self, bench: Bench) -> Row:
+        _, train, _ = bench.files(self.name, self.setting)
+        runs = [trained(bench, self.setting, train, "grpo", f"{self.changes} learningRate=3e-5", seed) for seed in (1, 2, 3)]
+        figures: Row = {key: [run[key] for run in runs] for key in ("tokensSampled", "tokensTrained")}
+        figures |= {f"{phase}Seconds": [round(run["seconds"][phase], 1) for run in runs] for phase in ("sample", "train")}
+        return figures | {"changes": self.changes}
+
+
 @dataclass(frozen=True)
 class Trial:
     """One generation of a recipe, then the greedy answers to all validation rows. Without a recipe, those of the untrained model."""
@@ -129,9 +156,7 @@ class Trial:
         base = SETTINGS[self.setting].model
         figures: Row = {}
         if self.recipe:
-            changes = [*STAGE, *(f"recipe.{change}" for change in self.changes.split())]
-            options = ["--task", str(train), "--model", base, "--seed", str(self.seed), *store, "--set", *changes]
-            run = bench.call(self.setting, "run", self.recipe, *options)
+            run = trained(bench, self.setting, train, self.recipe, self.changes, self.seed)
             figures = {"recipe": self.recipe, "changes": self.changes, "seed": self.seed}
             figures |= {key: run[key] for key in ("tokensSampled", "tokensTrained")}
         responses = folder / "responses.jsonl"
@@ -156,6 +181,25 @@ METHODS = {
     "grpo": ("grpo", "problemsPerStep=4"),
 }
 RESPONSES_PER_STEP = 32
+# The shortcuts of GRPO, which the timings add one by one. With the first, a step samples 128 responses.
+SHORTCUTS = {
+    "batches": "problemsPerStep=16 miniBatches=4",
+    "vocabulary": "training.vocabularyTolerance=0.01",
+    "8bit": "training.quantized=true",
+}
+
+
+def timings() -> list[Timing]:
+    added = (Timing(label, " ".join(["steps=1", *list(SHORTCUTS.values())[: place + 1]])) for place, label in enumerate(SHORTCUTS))
+    return [Timing("plain", "steps=4 problemsPerStep=4"), *added]
+
+
+def fast_trial(setting: str, label: str, changes: str, responses: int = 3200) -> Trial:
+    """A trial of GRPO with all shortcuts."""
+    return Trial(setting, f"fast-{label}-{responses}", "grpo", " ".join([f"steps={responses // 128}", *SHORTCUTS.values(), changes]))
+
+
+MUON = "training.optimizer=muon training.frozenShare=0.4 learningRate=1e-4"
 
 
 def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial:
@@ -165,13 +209,16 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
     return Trial(setting, label, recipe, f"steps={responses // RESPONSES_PER_STEP} {changes} learningRate={written}")
 
 
-QUEUE: list[Screen | VoteScreen | RepairScreen | Trial] = [
+QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(Screen(setting) for setting in VALIDATED),
     *(Trial(setting, "base") for setting in VALIDATED),
     *(VoteScreen(setting) for setting in ("word-problems", "puzzles")),
     RepairScreen("programs", "tests"),
     *(RepairScreen(setting, "verdict") for setting in ("instructions", "word-problems", "puzzles")),
+    *timings(),
     *(trial("instructions", method, 3e-5, responses=3200) for method in METHODS),
+    *(fast_trial(setting, "3e-5", "learningRate=3e-5") for setting in ("instructions", "puzzles", "programs", "word-problems")),
+    *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
     *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),
     *(trial("instructions", method, rate, responses=3200) for method in METHODS for rate in (1e-5, 1e-4)),
 ]

@@ -66,6 +66,22 @@ def answering_tables(entries: dict[str, Row]) -> list[str]:
     ]
 
 
+def timing_table(entries: dict[str, Row]) -> list[str]:
+    """Milliseconds for each token, and the speed-up on the tokens of the plain timing, with its range over the seeds."""
+    phases = (("sampleSeconds", "tokensSampled"), ("trainSeconds", "tokensTrained"))
+
+    def seconds(entry: Row, plain: Row, seed: int) -> float:
+        return float(sum(entry[taken][seed] / entry[tokens][seed] * plain[tokens][seed] for taken, tokens in phases))
+
+    rows: list[list[object]] = []
+    for entry in sorted((entry for entry in entries.values() if "sampleSeconds" in entry), key=lambda entry: len(entry["changes"])):
+        plain = entries.get(f"{entry['setting']}-timing-plain", entry)
+        ratios = [seconds(plain, plain, seed) / seconds(entry, plain, seed) for seed in range(len(entry["sampleSeconds"]))]
+        paces = [f"{1000 * sum(entry[taken]) / sum(entry[tokens]):.2f}" for taken, tokens in phases]
+        rows.append([entry["name"], *paces, f"{statistics.geometric_mean(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"])
+    return table("timing | ms a sampled token | ms a trained token | speed-up", rows)
+
+
 def final_table(entries: dict[str, Row]) -> list[str]:
     def cells(before: Row, after: Row) -> list[object]:
         gains = [gain(after[key], before[key]) if key in after else "" for key in ("right", "content")]
@@ -96,4 +112,4 @@ def tables(entries: dict[str, Row]) -> str:
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
-    return "\n".join(lines + answering_tables(entries) + final_table(entries))
+    return "\n".join(lines + answering_tables(entries) + timing_table(entries) + final_table(entries))
