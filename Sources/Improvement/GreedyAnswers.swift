@@ -1,5 +1,4 @@
 import Autodidact
-import Composition
 import Foundation
 import Randomness
 import RunStore
@@ -19,27 +18,13 @@ struct GreedyAnswers {
 
     /// The judged answer to each problem; a prompt that leaves no room for a response counts as wrong.
     func episodes(on problems: [Problem]) async throws -> [Episode] {
-        // A harness writes its own prompts.
-        guard family.harness == nil else { return try await sampled(on: problems) }
-        let room = try PromptRoom(of: policy)
-        let fits = try problems.map { try room.tokens(ifExceededBy: $0.question) == nil }
-        let fitting = zip(problems, fits).filter(\.1).map(\.0)
-        var answered = fitting.isEmpty ? [] : try await sampled(on: fitting)[...]
-        return zip(problems, fits).map { problem, fits in
-            if fits { return answered.removeFirst() }
-            let verdict = Verdict.wrong("the prompt does not fit into the model's context of \(policy.contextLength) tokens")
-            let origin = EpisodeOrigin(weightsHash: "", key: 0, member: 0)
-            return Episode(problem: problem, turns: [], response: "", stopReason: .length, verdict: verdict, origin: origin)
-        }
-    }
-
-    private func sampled(on problems: [Problem]) async throws -> [Episode] {
         let usage = usage ?? PolicyUsage(of: family)
         var decoding = isUnconstrained ? Decoding() : Decoding(of: family)
         decoding.expectsMalformed = isUntrained
-        let rollouts = Rollouts(
+        var rollouts = Rollouts(
             policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: PhaseMeter(clock: World.system.clock),
             decoding: decoding)
+        rollouts.admitsOverlong = family.innermost is any GivenTask
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)(named: $0.id)) }
         return try await rollouts.episodes(
             on: problems, origins: origins, count: 1, options: .greedy(maximumTokens: family.card.maximumCompletionTokens)

@@ -1,8 +1,9 @@
-import Autodidact
 import Foundation
+import RunStore
 import TaskLibrary
 import Testing
 
+@testable import Autodidact
 @testable import Composition
 
 @Suite("Runs of earlier releases on files with numbered choices")
@@ -60,5 +61,12 @@ struct EarlierChoicesTests {
         let task = TaskRequest(try file(columns: 3, from: 0), maximumTokens: 4)
         let run = try await RunRequest(recipe: "sft", task: task, settings: settings).run(in: store, environment: notes.environment())
         #expect(run.manifest.versions[Versions.choices] == "2")
+        // Its digests show the reading even without that key.
+        var manifest = run.manifest
+        manifest.versions[Versions.choices] = nil
+        let prompt = try await ProgramHost.with(in: notes.environment()) { [manifest] host in
+            try OpenedTask(of: manifest, in: store, programs: host).rowTask?.table.problems.first?.problem.prompt
+        }
+        #expect(prompt?.contains("C. blue") == true && !notes.mention("misread"))
     }
 }

@@ -57,6 +57,15 @@ struct StoredResultTests {
         let result = try await request.run(in: store, environment: environment)
         #expect(result.after.n == 20 && result.after.accuracy.value <= 0.95, "\(result.text())")
         #expect(notes.mention("1 test row cannot fit into the model's context"))
+
+        var evaluation = EvalRequest(model: result.id)
+        evaluation.task.test = request.test
+        let evaluated = try await evaluation.run(environment: environment).summary
+        #expect(evaluated.n == 20 && evaluated.greedy.value == result.after.accuracy.value)
+        let job = TaskRequest(try ImprovementFolder(named: "last", in: store).jobFile.path, maximumTokens: 8)
+        let settings = ["recipe.steps=1", "evaluation.samplesPerProblem=1", "retention.tasks="]
+        let run = try await RunRequest(recipe: "sft", task: job, settings: settings).run(in: store, environment: environment)
+        #expect(run.summary.after.problems == 20)
     }
 
     @Test("check lists rare labels")
@@ -90,7 +99,7 @@ struct StoredResultTests {
         }
     }
 
-    @Test("eval names an improvement of format 1, ends its prompts as apply does, and leaves an overlong test row out")
+    @Test("eval names an improvement of format 1, ends its prompts as apply does, and counts an overlong test row as wrong")
     func firstFormat() async throws {
         let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/format-1")
         let record = try Data(contentsOf: fixtures.appendingPathComponent("killed.json"))
@@ -104,7 +113,7 @@ struct StoredResultTests {
         request.task.test = try file("test.csv", 500..<504, adding: [Self.overlong])
         let outcome = try await request.run(environment: environment)
         #expect(outcome.summary.model == folder.id && outcome.comparison?.summary.model == result.runID)
-        #expect(outcome.summary.n == 4 && notes.mention("1 row left out"))
+        #expect(outcome.summary.n == 5 && notes.mention("1 row counted as wrong"))
         let prompts: [String] = try await request.prepared(solvedBy: nil, in: environment) { work, _ in
             let policy = work.models[0].policy
             return try work.task.job.problems.filter { $0.split == .heldOut }.map { policy.decode(try policy.prompt(asking: $0.question)) }

@@ -45,6 +45,12 @@ public struct InteractionState: Sendable {
         opening = .environment(try policy.promptWithRoom(asking: question(showing: text)), text: text)
     }
 
+    /// An episode that is lost before it begins, since its prompt leaves no room for a response.
+    init(overlong problem: Problem, environment: any Environment, contextLength: Int) {
+        (self.problem, self.environment) = (problem, environment)
+        outcome = .wrong("the prompt does not fit into the policy's context of \(contextLength) tokens")
+    }
+
     /// Resets any environment, and creates the initial state of its episode, which may already have an outcome.
     ///
     /// Call `close()` if you abandon the episode.

@@ -15,6 +15,8 @@ package struct Rollouts: Sendable {
     private let verifying: Phase
     private let episodesPerChunk: Int
     private let watch: @Sendable (Verdict) throws -> Void
+    /// Whether a prompt that leaves no room for a response counts as wrong, and is no error.
+    package var admitsOverlong = false
 
     /// Rollouts whose time is charged to the given phases.
     ///
@@ -88,17 +90,17 @@ package struct Rollouts: Sendable {
     private func states(
         on problems: ArraySlice<Problem>, origins: ArraySlice<RolloutOrigin>, count: Int, options: SamplingOptions, lastIsGreedy: Bool
     ) async throws -> [[InteractionState]] {
-        var groups = try problems.map { problem in
-            Array(repeating: try InteractionState(problem, environment: environment(problem), policy: policy), count: count)
-        }
+        var groups = try problems.map { Array(repeating: try initialState(of: $0), count: count) }
         let origins = Array(origins)
+        let open = groups.indices.filter { groups[$0][0].outcome == nil }
         for turn in 0..<maximumTurns {
             let places = groups.indices.flatMap { group in groups[group].indices.map { (group: group, member: $0) } }
                 .filter { groups[$0.group][$0.member].outcome == nil }
             if places.isEmpty { break }
             let completions =
                 turn == 0
-                ? try await firstTurns(groups, origins: origins, options: options, lastIsGreedy: lastIsGreedy)
+                ? try await firstTurns(
+                    open.map { groups[$0] }, origins: open.map { origins[$0] }, options: options, lastIsGreedy: lastIsGreedy)
                 : try await policy.nextTurns(
                     of: places.map { (groups[$0.group][$0.member], origins[$0.group].key("turn", turn, $0.member)) }, options: options)
             meter.charge(sampling)
@@ -107,6 +109,14 @@ package struct Rollouts: Sendable {
             meter.charge(verifying)
         }
         return groups
+    }
+
+    private func initialState(of problem: Problem) throws -> InteractionState {
+        do {
+            return try InteractionState(problem, environment: environment(problem), policy: policy)
+        } catch RolloutError.promptTooLong where admitsOverlong {
+            return InteractionState(overlong: problem, environment: environment(problem), contextLength: policy.contextLength)
+        }
     }
 
     private func episodes(of groups: [[InteractionState]], origins: ArraySlice<RolloutOrigin>) -> [[Episode]] {
@@ -152,6 +162,9 @@ package struct Rollouts: Sendable {
         }
     }
 }
+
+/// A task whose problems a user has given, so that one which is too long for a model counts as wrong in an evaluation.
+package protocol GivenTask: TaskFamily {}
 
 /// The weights and the random stream of a rollout.
 package struct RolloutOrigin: Sendable, Hashable {

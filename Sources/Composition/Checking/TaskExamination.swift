@@ -207,12 +207,15 @@ public struct TaskExamination: Sendable, Encodable {
         let overlong = sizes.count { ($0.tokens ?? 0) >= (context ?? Int.max) }
         let allRows = opened.prepared?.job.rows.count ?? 0
         let leavesOut = overlong > 0 && 5 * overlong <= allRows
-        let omission = "a run leaves out \(counted(overlong, "row")) that cannot fit into the model's context"
+        let omission = "a run leaves out \(counted(overlong, "row")) that cannot fit into the model's context, unless they are in its test"
+        let copies = opened.rows is JSONLTask ? task.measuredCopies.count : 0
         let rare: [String: Int] = (opened.rows as? JobTask).map { Self.countRareLabels(of: $0.job) } ?? [:]
         rareLabels = rare.isEmpty ? nil : rare
         let rareName = (opened.rows as? JobTask)?.job.header.codec?.kind == .entities ? "entity type" : "label"
         let added: [String?] = [
             Self.remark(onRare: rare, named: rareName), leavesOut ? omission : nil,
+            copies > 0
+                ? "'run' and 'eval' leave out \(counted(copies, "near duplicate")) of other measured rows, so that each counts once" : nil,
             solutions.note(of: task, areKept: opened.rows is JobTask),
         ]
         var readings: [String] = []
@@ -268,7 +271,7 @@ public struct TaskExamination: Sendable, Encodable {
     ) -> String? {
         var reasons = [faultCount(faults, of: task.file, task.unit), solutions.refusal(of: task)]
         do {
-            try OpenedTask(family: task, file: nil).checkSplits(for: RunSettings())
+            try OpenedTask(family: task, file: nil).countingCopiesOnce(notify: { _ in }).checkSplits(for: RunSettings())
         } catch {
             reasons.append(isEnough(error, with: faults) ? nil : "\(error)")
         }

@@ -74,7 +74,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         environment: RunEnvironment = RunEnvironment(), receive: (EvalOutcome) throws -> Void = { _ in }
     ) async throws -> EvalOutcome {
         try validate(solvedBy: nil)
-        return try await prepared(solvedBy: nil, takingWinners: true, in: environment) { work, _ in
+        return try await prepared(solvedBy: nil, isPlain: true, in: environment) { work, _ in
             let measurements = try await environment.interruptible(notice: "stopping") { try await work.measurements() }
             let outcome = try self.outcome(of: measurements, by: work)
             try receive(outcome)
@@ -161,16 +161,16 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     ///
     /// - Parameters:
     ///   - purpose: Keeps the cached answers apart from those of an evaluation.
-    ///   - takingWinners: Whether `measure` needs only responses, which a predictor can give.
+    ///   - isPlain: Whether `measure` only judges responses, so that a predictor can give them and overlong rows can count as wrong.
     func prepared<Outcome>(
-        solvedBy option: String?, for purpose: String = "", takingWinners: Bool = false, in environment: RunEnvironment,
+        solvedBy option: String?, for purpose: String = "", isPlain: Bool = false, in environment: RunEnvironment,
         _ measure: (PreparedEvaluation, ProgramHost) async throws -> Outcome
     ) async throws -> Outcome {
         try await environment.fetchJudges(of: task.verifier, rewardsAmong: settings)
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
             let (asked, room) = endpointLimit
             let listing = try responses.map { path throws(BadInput) in try OutputPath.newFile(path, for: "--responses") }
-            let named = try evaluatedModels(takingWinners: takingWinners, in: environment)
+            let named = try evaluatedModels(takingWinners: isPlain, in: environment)
             let bases = named.map { $0.result?.run?.manifest.model ?? $0.name }
             programs.pluginModel = try PluginModel.open(at: bases[0])
             if bases.count > 1, PluginModel.exists(at: bases[1]) != (programs.pluginModel != nil) {
@@ -207,11 +207,11 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             let file = try AnswerFile.open(
                 for: purpose + (hasNotes ? "notes " : "") + taskName, by: asking, isResumed: resumes, notify: environment.notify)
             let policies = try await policies(named, resolved: models, on: rows, backend: backend, keeping: file?.answers, host: programs)
-            if try rows.fit(to: policies.map(\.policy), notify: environment.notify) {
+            if try rows.fit(to: policies.map(\.policy), keepsOverlong: isPlain, notify: environment.notify) {
                 opened.pendingJudging?.changeDemand { $0 = nil }
                 opened = try rows.task(of: 0).posed(in: form, programs: programs)
             }
-            let checked = (task.test != nil || opened.rows is JobTask) ? [Split.heldOut] : Split.allCases
+            let checked = rows.checkedSplits(of: opened)
             for policy in policies { try opened.checkPrompts(for: policy.policy, levels: levels, in: checked) }
             if let first = models.first {
                 try opened.expectJudges(

@@ -16,6 +16,8 @@ struct EvaluatedTask {
     /// The token limit that the user or a model of numbers has set.
     private let limit: Int?
     private let isTest: Bool
+    /// Whether some rows exceed a model's context, and count as wrong.
+    private var hasOverlong = false
     /// The end of each prompt, by the place of a model that learned each row as one user's message, as in job files of format 1.
     private var flatEndings: [Int: String] = [:]
 
@@ -50,10 +52,11 @@ struct EvaluatedTask {
         }
     }
 
-    /// Prompts each model as `apply` does, and leaves out test rows and recognised rows that exceed the context of one.
+    /// Prompts each model as `apply` does, and finds the test rows and recognised rows that exceed the context of one.
     ///
+    /// - Parameter keepsOverlong: Whether those count as wrong; else they are left out.
     /// - Returns: Whether a task has changed.
-    mutating func fit(to policies: [any Policy], notify: (String) -> Void) throws -> Bool {
+    mutating func fit(to policies: [any Policy], keepsOverlong: Bool, notify: (String) -> Void) throws -> Bool {
         guard isTest || opened.prepared != nil else { return false }
         var hasShrunk = false
         for (place, policy) in policies.enumerated() {
@@ -61,12 +64,15 @@ struct EvaluatedTask {
                 let isPlain = try card.job.kind != .preferences && policy.hasPlainPrompts()
                 flatEndings[place] = isPlain ? "\n" : ""
             }
-            let overlong = try task(of: place).overlongHeldOut(for: policy, notify: notify)
-            opened = opened.moving(overlong)
-            if !overlong.isEmpty { hasShrunk = true }
+            let overlong = try task(of: place).overlongHeldOut(for: policy, areKept: keepsOverlong, notify: notify)
+            if overlong.isEmpty { continue }
+            if keepsOverlong { hasOverlong = true } else { (opened, hasShrunk) = (opened.moving(overlong), true) }
         }
         return hasShrunk || !flatEndings.isEmpty
     }
+
+    /// The splits whose prompts must fit into the context of each model.
+    func checkedSplits(of task: OpenedTask) -> [Split] { hasOverlong ? [] : isTest || task.rows is JobTask ? [.heldOut] : Split.allCases }
 
     /// The task of the model at a place.
     func task(of place: Int) throws -> OpenedTask {

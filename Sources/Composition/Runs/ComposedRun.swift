@@ -152,8 +152,8 @@ package struct ComposedRun: Sendable {
 
     /// Refuses a policy that has no room for a prompt of the task, or would not get a conversation whole.
     package func check(_ policy: any Policy) throws {
-        let isSealedUnread = settings.evaluation.sealedProblems == 0 && task.rows is JobTask
-        try task.checkPrompts(for: policy, levels: settings.levels, in: isSealedUnread ? [.train, .heldOut] : Split.allCases)
+        // A job's test rows count as wrong if they are too long.
+        try task.checkPrompts(for: policy, levels: settings.levels, in: task.rows is JobTask ? [.train, .heldOut] : Split.allCases)
         try checkPreferences(for: policy)
     }
 

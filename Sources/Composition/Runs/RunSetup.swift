@@ -98,7 +98,8 @@ package struct RunSetup: Sendable {
         let answered =
             try voted.map {
                 try request.composed(
-                    programs: programs, task: $0.task.keepingSplits(of: reading, notify: notify), preferences: asked.preferences,
+                    programs: programs, task: $0.task.keepingSplits(of: reading, notify: notify).countingCopiesOnce(notify: notify),
+                    preferences: asked.preferences,
                     parent: asked.parent)
             }
             ?? asked
@@ -262,7 +263,7 @@ package struct RunSetup: Sendable {
     package var versionsNote: String? {
         let now = trained.versions(for: composed.family, responses: manifest.versions[ComposedRun.responsesKey])
             .merging(peers.versions) { $1 }
-        let uncompared = ["verifier", RunManifest.retractionKey, RunTeacher.linesKey]
+        let uncompared = ["verifier", RunManifest.retractionKey, RunTeacher.linesKey, Versions.choices]
         let changed = manifest.versions.filter { !uncompared.contains($0.key) && $0.value != now[$0.key] }.map {
             "\($0.key) \($0.value) (now \(now[$0.key] ?? "none"))"
         }.sorted()

@@ -19,7 +19,7 @@ package struct OpenedTask: Sendable {
     /// The problems that are in other splits than their file gives them.
     private(set) var moved: [Problem.ID: Split] = [:]
     /// The problems of the file that are left out: their solutions run out of time, or a near duplicate is measured in their place.
-    private(set) var omitted: [Problem.ID] = []
+    package private(set) var omitted: [Problem.ID] = []
 
     package init(family: any TaskFamily, file: TaskFile?) { (self.family, self.file) = (family, file) }
 }
@@ -70,14 +70,14 @@ extension OpenedTask {
         // The user's own file of a recognised job may be named again, and is not needed.
         let kept = path?.hasSuffix(".job") == true ? nil : store?.jobFile(of: manifest)
         let digests = try store.flatMap { try RowDigests.load(from: $0.taskFolder(of: manifest.runID)) }
-        self = try OpenedTask(of: manifest, movedTo: kept ?? path, programs: programs).moving(digests?.moved ?? [:])
+        self = try OpenedTask(of: manifest, knowing: digests?.rows, movedTo: kept ?? path, programs: programs).moving(digests?.moved ?? [:])
             .omitting(digests?.omitted ?? [])
     }
 
     /// The same with the splits of the file.
     ///
     /// - Throws: Also `BadInput` if the file has changed.
-    private init(of manifest: RunManifest, movedTo path: String?, programs: ProgramHost) throws {
+    private init(of manifest: RunManifest, knowing known: KnownRows?, movedTo path: String?, programs: ProgramHost) throws {
         guard let file = manifest.taskFile else {
             self.init(family: try programs.family(named: manifest.task), file: nil)
             return
@@ -105,19 +105,30 @@ extension OpenedTask {
             try self.init(goals: bytes, path: path, name: file.path, fields: fields, verifier: rows, harness: harness, programs: programs)
             return
         }
-        var asRecorded = fields
-        if rows.readsChoices && manifest.versions[Versions.choices] == nil { asRecorded.trustsChoiceNumbers = true }
-        let task = try JSONLTask(bytes, file: path, name: file.path, fields: asRecorded, verifier: rows)
-        // A file that a new run would refuse is read differently too.
-        if asRecorded != fields,
-            (try? JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows))?.problems.map(\.problem)
-                != task.problems.map(\.problem)
-        {
+        func read(_ fields: RowFields) throws -> JSONLTask {
+            try JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows)
+        }
+        let isEarlier = rows.readsChoices && manifest.versions[Versions.choices] == nil
+        let misread = isEarlier ? Self.misreadChoices(by: read, fields: fields, knowing: known) : nil
+        if misread != nil {
             programs.environment.notify(
                 "warning: the release that began run \(manifest.runID) misread the numbered choices of \(path), and the run keeps that "
                     + "reading, so its figures are wrong; start a new run")
         }
-        self.init(task, path: path, fields: fields)
+        self.init(try misread ?? read(fields), path: path, fields: fields)
+    }
+
+    /// The task as earlier releases read it; nil if they read it as this one does, or if it cannot be that of the run.
+    ///
+    /// A run whose digests lack its rows, or whose file those releases refused, has had today's reading.
+    private static func misreadChoices(by read: (RowFields) throws -> JSONLTask, fields: RowFields, knowing known: KnownRows?) -> JSONLTask?
+    {
+        var earlier = fields
+        earlier.trustsChoiceNumbers = true
+        guard let task = try? read(earlier), case let problems = task.problems.map(\.problem),
+            known.map({ known in problems.contains { known.split(of: $0.question) != nil } }) != false
+        else { return nil }
+        return (try? read(fields))?.problems.map(\.problem) == problems ? nil : task
     }
 
     /// Whether it is a plain file of multiple-choice rows.
@@ -247,19 +258,27 @@ extension OpenedTask {
     }
 
     /// The moves that take prompts without room for a response out of the held-out split; none if no problem would be left.
-    func overlongHeldOut(for policy: any Policy, notify: (String) -> Void) throws -> [Problem.ID: Split] {
+    ///
+    /// - Parameter areKept: Whether the caller only wants to know them, and counts them as wrong.
+    func overlongHeldOut(for policy: any Policy, areKept: Bool = false, notify: (String) -> Void) throws -> [Problem.ID: Split] {
         let overlong = try overlongPrompts(for: policy, levels: [], in: [.heldOut])
         guard let first = overlong.first, overlong.count != count(.heldOut, levels: []) else { return [:] }
-        notify("note: \(counted(overlong.count, "row")) left out that cannot fit into the model's context (\(first.fault))")
+        let fate = areKept ? "counted as wrong" : "left out"
+        notify("note: \(counted(overlong.count, "row")) \(fate) that cannot fit into the model's context (\(first.fault))")
         // An evaluation never reads sealed problems, whereas a solver may read training problems.
         return Dictionary(overlong.map { ($0.id, Split.sealed) }) { kept, _ in kept }
     }
 
-    /// A recognised job without the rows that leave no room for a response; nil if it has none, and for other tasks.
+    /// The sealed problems of a stored job that leave no room for a response; `improve` keeps them in its test.
+    package func overlongSealed(for policy: any Policy) throws -> Set<Problem.ID> {
+        rows is JobTask ? Set(try overlongPrompts(for: policy, levels: [], in: [.sealed]).map(\.id)) : []
+    }
+
+    /// A recognised job without the training and held-out rows that leave no room for a response; nil if it has none, and for other tasks.
     func withoutOverlongRows(for policy: any Policy, notify: (String) -> Void) throws -> OpenedTask? {
         guard prepared != nil, try !overlongPrompts(for: policy, levels: [], in: Split.allCases).isEmpty else { return nil }
         // A run cuts a response off at the end of the context, so it reserves no room for one.
-        return try fitted(to: policy, isAtEndpoint: false, maximumTokens: 0, notify: notify)
+        return try fitted(to: policy, isAtEndpoint: false, maximumTokens: 0, keepsTest: true, notify: notify)
     }
 
     /// The prompts that leave no room for a response; throws for a conversation that the model would not get whole.
@@ -267,13 +286,16 @@ extension OpenedTask {
         guard let own else { return [] }
         // An agent or an environment writes its own prompts.
         if family.harness?.tools.isEmpty == true { return [] }
-        let room = try PromptRoom(of: policy)
+        let frame = try policy.prompt(for: "").count
         var check = ConversationCheck(policy)
         var overlong: [(id: Problem.ID, fault: String)] = []
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
             if !splits.contains(problem.split) { continue }
             if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
-            guard let tokens = try room.tokens(ifExceededBy: problem.question) else { continue }
+            // A token stands for at least one byte, so most prompts need not be encoded; twice, since a tokenizer may add some of its own.
+            if frame + 2 * problem.prompt.utf8.count + (problem.conversation?.mostFramingTokens ?? 0) < policy.contextLength { continue }
+            let tokens = try policy.prompt(asking: problem.question).count
+            if tokens < policy.contextLength { continue }
             let fault =
                 "\(own.place(of: line)): the prompt has \(tokens) tokens and leaves no room for a response in the "
                 + "\(policy.contextLength) of model '\(policy.name)'"

@@ -121,11 +121,15 @@ struct Arena {
             let known = task.family.card.levels.map { "\($0.number)" }.joined(separator: ", ")
             throw BadInput("--level is \(unknown); allowed: the levels of \(task.family.card.slug): \(known)")
         }
-        try task.checkPrompts(for: policy, levels: request.levels)
+        let overlong = try task.overlongSealed(for: policy)
+        if !overlong.isEmpty {
+            environment.notify("note: \(counted(overlong.count, "test row")) left out that cannot fit into the model's context")
+        }
+        try task.checkPrompts(for: policy, levels: request.levels, in: overlong.isEmpty ? Split.allCases : [.train, .heldOut])
         preferences = try Self.preferences(of: request, for: lineUp, job: task.prepared?.preferences)
         teacher = try await taught?.policy(
             for: task, levels: request.levels, instruction: instruction, endsLines: read.prepared != nil, settings: backend, host: host)
-        testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock)
+        testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock).filter { !overlong.contains($0.id) }
         sharedPrefix = try await Self.sharedPrefix(of: Array(testRows.prefix(ComparisonBudget.fewestRows)), in: task.family, for: policy)
     }
 

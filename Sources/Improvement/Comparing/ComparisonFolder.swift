@@ -36,7 +36,8 @@ struct ComparisonFolder {
     private var recordFile: URL { url.appendingPathComponent("unfinished.json") }
 
     init(of arena: Arena, in store: RunStore) throws {
-        var taskHash = arena.task.file?.contentHash ?? ""
+        // Verdicts are recorded by position, so a comparison that leaves other rows out is another one.
+        var taskHash = (arena.task.file?.contentHash ?? "") + arena.task.omitted.sorted().joined()
         // An earlier release may have begun it, whose jobs kept no columns for a user's program.
         if let job = arena.task.prepared?.job, job.withoutColumns != job {
             let earlier = ContentHash.hexadecimal(of: try job.withoutColumns.file())

@@ -36,6 +36,22 @@ public struct GRPO: ReinforcementRecipe {
 
         public init() {}
 
+        /// Decodes settings of this or an earlier release, which had no `miniBatches`.
+        public init(from decoder: any Decoder) throws {
+            let container = try decoder.container(keyedBy: CodingKeys.self)
+            steps = try container.decode(Int.self, forKey: .steps)
+            problemsPerStep = try container.decode(Int.self, forKey: .problemsPerStep)
+            samplesPerProblem = try container.decode(Int.self, forKey: .samplesPerProblem)
+            temperature = try container.decode(Float.self, forKey: .temperature)
+            maximumTokens = try container.decode(Int.self, forKey: .maximumTokens)
+            updatesPerStep = try container.decode(Int.self, forKey: .updatesPerStep)
+            miniBatches = try container.decodeIfPresent(Int.self, forKey: .miniBatches) ?? miniBatches
+            clipLow = try container.decode(Double.self, forKey: .clipLow)
+            clipHigh = try container.decode(Double.self, forKey: .clipHigh)
+            klCoefficient = try container.decode(Double.self, forKey: .klCoefficient)
+            learningRate = try container.decode(Float.self, forKey: .learningRate)
+        }
+
         public func validateTogether() throws(SettingsError) {
             if updatesPerStep > 1 || miniBatches > 1 { return }
             try refuseChanges(of: "clipLow", "clipHigh", because: "with updatesPerStep 1 the ratio is always 1, so nothing is clipped")

@@ -1,7 +1,7 @@
 package import Autodidact
 
 /// A task whose problems are the rows of a user's file, whichever reader has made it.
-package protocol RowTask: TaskFamily {
+package protocol RowTask: GivenTask {
     /// The rows that have an answer, with their lines, solutions and verifier.
     var table: JSONLTask { get }
 
