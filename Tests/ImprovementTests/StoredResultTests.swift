@@ -65,7 +65,7 @@ struct StoredResultTests {
         let job = TaskRequest(try ImprovementFolder(named: "last", in: store).jobFile.path, maximumTokens: 8)
         let settings = ["recipe.steps=1", "evaluation.samplesPerProblem=1", "retention.tasks="]
         let run = try await RunRequest(recipe: "sft", task: job, settings: settings).run(in: store, environment: environment)
-        #expect(run.summary.after.problems == 20)
+        #expect(run.summary.after.outcomes.count == 20)
     }
 
     @Test("check lists rare labels")
