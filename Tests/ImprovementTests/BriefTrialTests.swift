@@ -71,7 +71,9 @@ struct BriefTrialTests {
         var trial = try #require(BriefTrial(of: whole, costs: Self.costs))
         trial.isCatchingUp = isCatchingUp
         record.contest?.briefTrial = trial
-        record.pending = ImprovementRecord.Pending(plan: trial.plan)
+        var brief = trial.plan
+        brief.settings.merge(["recipe.steps": "2", "recipe.sequencesPerStep": "1"]) { $1 }
+        record.pending = ImprovementRecord.Pending(plan: brief)
         try folder.save(record)
 
         let result = try await ImprovementRequest.resume(
