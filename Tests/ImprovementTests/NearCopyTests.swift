@@ -24,7 +24,7 @@ struct NearCopyTests {
 
     /// A way in which copies of a message differ.
     enum Change: CaseIterable {
-        case link, reference, greeting, signature, typo, hyphens, spelling
+        case link, reference, greeting, signature, typo, hyphens, spelling, forward
 
         func applied(to words: [String], copy: Int) -> String {
             let text = words.joined(separator: " ")
@@ -35,6 +35,9 @@ struct NearCopyTests {
             case .signature: return text + ["", " Sent from my phone", " Kind regards", " 🙏"][copy]
             case .typo: return words.enumerated().map { $0 == 3 + 4 * copy ? $1 + "x" : $1 }.joined(separator: " ")
             case .hyphens: return words.joined(separator: [" ", "-", " / ", "_"][copy])
+            case .forward:
+                return copy == 0
+                    ? text : "Fwd: " + (0..<8).map { "\(words[1])\(words[2 + $0])x\(copy)" }.joined(separator: " ") + " " + text
             case .spelling: return [text, text + "?", text.uppercased(), text + "!"][copy]
             }
         }

@@ -3,8 +3,9 @@ import Foundation
 
 /// The groups of prompts that are one text with small changes, such as another link, number, greeting or signature.
 ///
-/// Two prompts are near copies if they have the same answer, share some rare terms, and have a high weighted Jaccard similarity. Terms
-/// are words and word pairs, weighted by their inverse document frequency, so a template that all prompts share counts for nothing.
+/// Two prompts are near copies if they have the same answer, share some rare terms, and have a high weighted Jaccard similarity, or if one
+/// quotes the other whole, as a forwarded mail does. Terms are words and word pairs, weighted by their inverse document frequency, so a
+/// template that all prompts share counts for nothing.
 /// Only prompts that share parts of a bottom-k sketch (MinHash) are compared, so the time grows linearly with their number.
 struct NearCopies {
     /// A prompt, with the text that its copies have to share; nil if it has no copies.
@@ -19,6 +20,8 @@ struct NearCopies {
 
     /// The least similarity; one changed word in eight stays above it.
     private static let similarity = 0.65
+    /// The share of a quoted prompt that must recur, and its least weight, counted in terms that occur only once.
+    private static let quotedShare = 0.95, leastQuoted = 6.0
     /// One rare word, such as a name or a key, does not make two prompts the same text.
     private static let fewestRareTerms = 2
     /// The terms of a sketch, and the latest prompts with one of them that are compared.
@@ -70,16 +73,22 @@ struct NearCopies {
 
     /// Compares two ascending lists of terms.
     private static func areAlike(_ first: [UInt64], _ second: [UInt64], by frequencies: TermFrequencies) -> Bool {
-        var (shared, all) = (0.0, 0.0)
+        var (shared, onlyFirst, onlySecond) = (0.0, 0.0, 0.0)
         var (left, right) = (first[...], second[...])
         while let term = left.first.map({ min($0, right.first ?? $0) }) ?? right.first {
             let weight = frequencies.weight(of: term)
-            all += weight
-            if left.first == right.first { shared += weight }
+            if left.first == right.first {
+                shared += weight
+            } else if left.first == term {
+                onlyFirst += weight
+            } else {
+                onlySecond += weight
+            }
             if left.first == term { left.removeFirst() }
             if right.first == term { right.removeFirst() }
         }
-        return shared > 0 && shared >= similarity * all
+        let isQuoted = shared >= leastQuoted * frequencies.mostWeight && shared >= quotedShare * (shared + min(onlyFirst, onlySecond))
+        return shared > 0 && (isQuoted || shared >= similarity * (shared + onlyFirst + onlySecond))
     }
 }
 
@@ -106,6 +115,9 @@ private struct TermFrequencies {
         let pairs = zip(words, words.dropFirst()).filter { isCommon($0) && isCommon($1) }.map(TermHash.pair)
         return PromptTerms.ascending((words + pairs).filter { 2...mostOfRare ~= Int(counts[place(of: $0)]) })
     }
+
+    /// The weight of a term that only one prompt has.
+    var mostWeight: Double { log(prompts) }
 
     func weight(of term: UInt64) -> Double { max(0, log(prompts / Double(counts[place(of: term)]))) }
 
