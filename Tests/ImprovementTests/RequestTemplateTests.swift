@@ -120,6 +120,21 @@ struct RequestTemplateTests {
         #expect(template.admitsOtherInstructions(answersInJSON: false))
     }
 
+    @Test(
+        "a cell with the whole message of the user is read as the logged call is, and so is the bare text",
+        arguments: [("Sort this mail:\n\nSubject: ", ""), ("\nSort this mail:\r\n<mail>", "</mail>\n"), ("", "\nAnswer now.")])
+    func cells(before: String, after: String) throws {
+        let log = (0..<200).map { Self.request("Help.", before + Self.word($0 * 3) + after).conversation }
+        var columns = JobColumns(prompt: ["text"])
+        columns.template = RequestTemplate(of: log, formats: log.map { _ in .unknown }, answersInJSON: false, isRemoved: true)
+        let whole = before + "deep snow" + after
+        let logged = try #require(columns.template?.filling(of: Self.request("Help.", whole)))
+        #expect(logged.transcript == "deep snow")
+        for cell in [whole, "deep snow"] {
+            #expect(try columns.conversation(in: ["text": .string(cell)], kind: .labels) == logged, "\(cell)")
+        }
+    }
+
     private static func pair(_ index: Int, answer: String, schema: String = schema()) -> String {
         let format = #"{"type": "json_schema", "json_schema": {"name": "Weather", "schema": \#(schema)}}"#
         let messages = #"[{"role": "user", "content": "\#(index % 2 == 0 ? "snow" : "heat") in \#(word(index))"}]"#

@@ -146,8 +146,9 @@ extension JobColumns {
             conversation.question = try ProgramRow(row.members).question(conversation.question)
         }
         guard let template, template.isRemoved else { return conversation.asked }
-        // A row may hold the bare text, and is of another job if it has another system message.
-        return template.filling(of: conversation.asked) ?? (conversation.asked.turns[0].speaker == .system ? nil : conversation.asked)
+        // A row may hold only the user's message or its bare text, and is of another job if it has another system message.
+        let asked = conversation.asked
+        return template.filling(of: asked) ?? (asked.turns[0].speaker == .system ? nil : template.removedAround(asked))
     }
 
     /// A row's conversation, without choices, tests or the shared system message, and the field that holds it.

@@ -156,6 +156,19 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
         return filling
     }
 
+    /// A lone message without the constant text around the user's own; unchanged if it lacks that text.
+    func removedAround(_ request: AskedConversation) -> AskedConversation {
+        guard request.turns.count == 1 else { return request }
+        // A table's cell has been tidied, and so has no outer white space.
+        let start = String((prefix + ".").tidied.dropLast())
+        let end = String(("." + suffix).tidied.dropFirst())
+        let text = request.turns[0].text.withoutOuterSpace
+        guard text.hasPrefix(start), case let rest = text.dropFirst(start.count), rest.hasSuffix(end) else { return request }
+        var filling = request
+        filling.turns[0].text = String(rest.dropLast(end.count)).withoutOuterSpace
+        return filling.turns[0].text.isEmpty ? request : filling
+    }
+
     /// Whether an earlier release has made it, and it lets other instructions or definitions of tools pass.
     func admitsOtherInstructions(answersInJSON: Bool) -> Bool { conditions == nil && (hasVaryingSystem || !tools.isEmpty || answersInJSON) }
 
