@@ -1,4 +1,5 @@
 import Autodidact
+import Foundation
 import HTTPTypes
 import Synchronization
 import Testing
@@ -110,6 +111,18 @@ struct ForwardingTests {
         var iterator = endings.makeAsyncIterator()
         let wasCancelled = await iterator.next()
         #expect(wasCancelled == false)
+    }
+
+    @Test("saved tokens follow the sure requests once the API has answered one, also in a history of an earlier release")
+    func savedTokens() throws {
+        let stored = #"{"windows": [], "size": 50, "paidAnswers": 2, "paidTokens": 600, "monitors": {}}"#
+        var history = try JSONDecoder().decode(CascadeHistory.self, from: Data(stored.utf8))
+        #expect(history.savedTokens(by: 10) == 3_000)
+        history.addPaidAnswer(tokens: 900, isSure: false)
+        #expect(history.savedTokens(by: 10) == 5_000)
+        for (tokens, isSure) in [(80, true), (900, false), (120, true)] { history.addPaidAnswer(tokens: tokens, isSure: isSure) }
+        let reopened = try JSONDecoder().decode(CascadeHistory.self, from: try JSONEncoder().encode(history))
+        #expect(reopened.savedTokens(by: 10) == 1_000)
     }
 
     @Test("streamed calls are joined from their pieces, and kept apart even if they share an index")

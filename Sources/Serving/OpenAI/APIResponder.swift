@@ -173,7 +173,7 @@ struct APIResponder<Engine: GenerationEngine>: Sendable {
                 let started = try await source.answer(plan, notebook: notes?.notebook, journal: journal)
                 let reply = started.reply.flatMap { $0.stopReason != .length || routing?.candidate?.hasLoggedLimit == true ? $0.text : nil }
                 await options.cascade?.note(reply: reply, to: routing?.candidate, at: clock.secondsSince1970())
-                if routing?.candidate != nil, let usage = started.usage { options.cascade?.note(usage) }
+                if let usage = started.usage { options.cascade?.note(usage, for: routing?.candidate) }
                 return .started(started)
             }
             var sourced: SourcedAnswer?

@@ -75,7 +75,7 @@ extension APIResponder {
         }
         forwarding.finished = { [counts, cascade = options.cascade] usage in
             counts.add(promptTokens: usage.prompt, cachedTokens: usage.cached, completionTokens: usage.completion)
-            if audit != nil { cascade?.note(usage) }
+            cascade?.note(usage, for: audit)
         }
         return try await forwarding.response(to: head)
     }

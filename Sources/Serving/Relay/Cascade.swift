@@ -251,13 +251,10 @@ package final class Cascade: Sendable {
                 : "warning: the sure answers agree with the fallback less often than promised, so it now answers everything; " + remedy)
     }
 
-    /// Counts the API's tokens for a request of the job.
-    func note(_ usage: TokenUsage) {
-        guard usage.prompt > 0 else { return }
-        state.withLock { state in
-            state.history.paidAnswers += 1
-            state.history.paidTokens += usage.prompt + usage.completion
-        }
+    /// Counts the API's tokens for a request, if it is of the job.
+    func note(_ usage: TokenUsage, for candidate: Candidate?) {
+        guard usage.prompt > 0, let isSure = candidate?.prediction.isSure else { return }
+        state.withLock { $0.history.addPaidAnswer(tokens: usage.prompt + usage.completion, isSure: isSure) }
     }
 
     /// The counters in the Prometheus text format.
@@ -270,7 +267,7 @@ package final class Cascade: Sendable {
                 "autodidact_cascade_audits_total", "Sure answers that were compared with the fallback's.",
                 [("{agreed=\"true\"}", state.audits.agreed), ("{agreed=\"false\"}", state.audits.all - state.audits.agreed)])
             + ServedCounts.metric(
-                "autodidact_cascade_saved_tokens", "Local answers times the fallback's mean tokens for the job.",
+                "autodidact_cascade_saved_tokens", "Local answers times the fallback's mean tokens for a sure request.",
                 [("", state.history.savedTokens(by: state.history.total.local))], type: "gauge")
             + ServedCounts.metric(
                 "autodidact_cascade_promise_holds", "1 while the audits agree as often as was certified, else 0.",

@@ -23,8 +23,11 @@ package struct CascadeHistory: Sendable, Hashable, Codable {
     /// The requests of a full window, which double whenever there are too many windows.
     private var size = 50
     /// The API's answers to requests of the job, and their tokens.
-    var paidAnswers = 0
-    var paidTokens = 0
+    private var paidAnswers = 0
+    private var paidTokens = 0
+    /// The same for the requests that the local model was sure of; nil before the first.
+    private var sureAnswers: Int?
+    private var sureTokens: Int?
     /// The monitor of each model that was served, by its identifier.
     var monitors: [String: PromiseMonitor] = [:]
     /// The time at which a promise last failed, in seconds since 1970.
@@ -37,8 +40,20 @@ package struct CascadeHistory: Sendable, Hashable, Codable {
     /// The sum of all windows.
     var total: Window { windows.reduce(Window(time: 0), +) }
 
-    /// The tokens that so many requests of the job would have cost at the API.
-    func savedTokens(by local: Int) -> Int { Int(Double(local) * Double(paidTokens) / Double(max(1, paidAnswers))) }
+    /// The tokens that so many local answers would have cost at the API.
+    ///
+    /// Unsure requests tend to be longer, so they count only until the API has answered a sure one.
+    func savedTokens(by local: Int) -> Int {
+        Int(Double(local) * Double(sureTokens ?? paidTokens) / Double(max(1, sureAnswers ?? paidAnswers)))
+    }
+
+    mutating func addPaidAnswer(tokens: Int, isSure: Bool) {
+        paidAnswers += 1
+        paidTokens += tokens
+        guard isSure else { return }
+        sureAnswers = (sureAnswers ?? 0) + 1
+        sureTokens = (sureTokens ?? 0) + tokens
+    }
 
     mutating func addRequest(isLocal: Bool, at time: Double) {
         if windows.count == Self.mostWindows && windows.last?.requests == size {
