@@ -170,6 +170,37 @@ struct RequestTemplateTests {
         #expect(await !header.agrees(answer(2), with: answer(5), to: question, by: LabelVerifier()))
     }
 
+    @Test("bare labels are refused for a model whose labels are tool calls, and the form that the error names is read")
+    func wordsForCalls() async throws {
+        func label(_ index: Int) -> String { index % 2 == 0 ? "cold" : "warm" }
+        func text(_ index: Int) -> String { "\(index % 2 == 0 ? "snow" : "heat") in \(Self.word(index))" }
+        func call(_ index: Int) -> String { #"<tool_call> {"name": "sort", "arguments": {"kind": "\#(label(index))"}} </tool_call>"# }
+        let tools = #"[{"type": "function", "function": {"name": "sort", "parameters": \#(Self.schema())}}]"#
+        let log = (0..<200).map { index -> String in
+            let function = #"{"name": "sort", "arguments": "{\"kind\":\"\#(label(index))\"}"}"#
+            let message = #"{"role": "assistant", "content": null, "tool_calls": [{"id": "c", "function": \#(function)}]}"#
+            return #"{"request": {"messages": [{"role": "user", "content": "\#(text(index))"}], "tools": \#(tools)}, "#
+                + #""response": {"choices": [{"message": \#(message)}]}}"#
+        }
+        var options = JobReader.Options()
+        options.learned = try await Scratch().job("log.jsonl", log).job.header
+        options.isTestOnly = true
+        try #require(options.learned?.codec?.callsTools == true)
+        func read(_ answer: (Int) -> String) async throws -> Job {
+            let lines = (0..<20).map { JSONNode.object(["text": .string(text($0)), "label": .string(answer($0))]).text + "\n" }
+            return try await JobReader(
+                (name: "test.jsonl", bytes: Array(lines.joined().utf8)), test: nil, foundTests: [], fields: RowFields(), kind: nil,
+                hasDatabase: false, options: options, verifier: { _ in ToolCallVerifier() }
+            ).job
+        }
+        let error = await #expect(throws: JobError.self) { _ = try await read(label) }
+        let message = try #require(error).description
+        #expect(message.hasPrefix("test.jsonl:1: the answer 'cold' is no tool call"), "\(message)")
+        #expect(message.hasSuffix(call(0)) || message.hasSuffix(call(1)), "\(message)")
+        let calls = try await read(call).rows.compactMap(\.response).flatMap { ToolCall.split($0).calls }
+        #expect(Set(calls.map(\.arguments)) == [#"{"kind": "cold"}"#, #"{"kind": "warm"}"#])
+    }
+
     @Test("objects that extract, count or explain are no labels")
     func otherObjects() {
         let answers: [(Int) -> String] = [

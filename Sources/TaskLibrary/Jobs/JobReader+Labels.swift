@@ -48,6 +48,17 @@ extension JobReader {
         }
     }
 
+    /// Refuses a file without tools whose answers are all words, if the model's labels are tool calls.
+    func refuseWordsForCalls(_ rows: [Job.Row], in file: RowFile) throws(JobError) {
+        guard options.verifier == nil, let codec = options.learned?.codec, codec.callsTools, let call = codec.names.first,
+            let first = rows.first(where: { $0.response != nil }), let answer = first.response,
+            rows.allSatisfy({ $0.conversation?.tools == nil && $0.response?.contains(ToolCall.opening) != true })
+        else { return }
+        throw JobError(
+            "\(file.unit.place(first.line, in: file.name)): the answer '\(answer.shown)' is no tool call, but the model's labels are; "
+                + "name a log of calls, or write each answer as a whole call, such as \(call.collapsingSpace)")
+    }
+
     /// Reports the labels that the model has not learned, and those that only test rows have.
     mutating func noteNewLabels(inSets rows: [Job.Row], test: [Job.Row], of file: String) {
         let names: [String] = options.learned?.codec?.names ?? []

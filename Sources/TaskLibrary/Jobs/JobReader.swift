@@ -137,6 +137,7 @@ package struct JobReader {
         }
         let usable = try await read(sources, of: main, by: reader)
         var rows = usable.rows
+        try refuseWordsForCalls(rows, in: main.file)
         reader.census = usable.census
         if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }
         var tested: [Job.Row]?
@@ -149,6 +150,7 @@ package struct JobReader {
                 notes.append("\(candidate.name) has no answers to test on, and is not used")
                 continue
             }
+            try refuseWordsForCalls(own, in: parsed.file)
             tested = parsed.file.repeating(own)
             testName = candidate.name
             job.header.isLog = parsed.log == nil ? nil : true
