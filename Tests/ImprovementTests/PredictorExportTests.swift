@@ -102,6 +102,14 @@ struct PredictorExportTests {
         #expect(card.contains("- `predictor/encoder-") && card.contains("with `\(loader)`") && card.contains("untrained head"), "\(card)")
     }
 
+    @Test("the card limits its figures to the whole predictor, and names a template only if one was removed")
+    func caveat() async throws {
+        _ = try await export()
+        let card = try scratch.text("out/README.md")
+        #expect(card.contains("hold only for the whole predictor as Autodidact runs it") && !card.contains("columns.template"), "\(card)")
+        #expect(Winner.caveat(removesTemplate: true).hasSuffix("see `job.columns.template` in `autodidact-job.json`."))
+    }
+
     @Test("the card of a model on words does not mention Python")
     func words() async throws {
         _ = try await export(of: nil)

@@ -117,11 +117,23 @@ package struct Winner: Sendable {
 
             It is in `\(Self.folderName)`. Give the folder that holds this file to Autodidact's `apply`, `eval` or `serve`.
 
-            \(Self.pythonAdvice(for: opened))\(evidence)
+            \(Self.pythonAdvice(for: opened))\(Self.caveat(removesTemplate: header.columns.template?.isRemoved == true))
+
+            \(evidence)
 
             """
         try disk.writeAtomically(Data(text.utf8), to: url.appendingPathComponent(runID == nil ? ModelCardFile.fileName : Self.cardName))
         return opened.name
+    }
+
+    /// The paragraph of a card on what other programs must heed.
+    package static func caveat(removesTemplate: Bool) -> String {
+        let scope =
+            "The figures, and any promise of `--sure`, hold only for the whole predictor as Autodidact runs it, not for a part of it or "
+            + "in another program."
+        guard removesTemplate else { return scope }
+        return scope + " It was trained without the constant text of the logged requests, so other programs must remove that too: "
+            + "see `job.columns.template` in `\(JobCard.fileName)`."
     }
 
     /// The paragraphs of a card on loading its encoders in Python; empty if it has none.
