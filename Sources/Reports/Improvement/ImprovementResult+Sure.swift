@@ -41,8 +41,8 @@ extension ImprovementResult {
         if sure.passed.n == 0 { return "No answer counts as sure: each test row is unlike the training rows, or its response was cut off." }
         let evidence = "of its \(sure.passed.n) most confident test answers, \(seen) \(are)"
         if let lacking = sure.rowsLacking {
-            return "No answer counts as sure: \(evidence), which is too little evidence for \(promised). Add about "
-                + "\(counted(lacking, "test row")) with --test, or ask for less."
+            return "No answer counts as sure: \(evidence), which is too little evidence for \(promised). Use --test with about "
+                + "\(counted(sure.n + lacking, "row")) in all, which is \(lacking) more than now, or ask for less."
         }
         return "No answer counts as sure: even \(evidence), so more test rows would hardly show \(promised). Some given answers may be "
             + "wrong; correct them, train for longer, or ask for less."
