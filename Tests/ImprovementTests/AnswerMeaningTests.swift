@@ -213,6 +213,29 @@ struct AnswerMeaningTests {
         #expect(prepared.notes.contains { $0.hasPrefix("2 extreme scores") && $0.contains("such as \(extreme) (") }, "\(prepared.notes)")
     }
 
+    @Test("percentages among fractions are named together with a code for missing values")
+    func severalScales() async throws {
+        let odd: [Int: String] = [3: "85", 7: "-999", 13: "2", 23: "50", 33: "6", 43: "30"]
+        let prepared = try await job(column: "score") { odd[$0] ?? "0.\(11 + $0)" }
+        let note = try #require(prepared.notes.first { $0.hasPrefix("6 extreme scores") })
+        #expect(note.contains("such as -999 (") && note.contains(" and 85 ("), "\(note)")
+    }
+
+    @Test("many codes for missing values hide no other extreme score")
+    func hiddenExtremes() {
+        let ratings: [Double] = (0..<100).map { Double(1 + $0 % 5) }
+        let codes = [Double](repeating: -9999, count: 10)
+        #expect(ScoreForm.ordinaryRange(of: ratings + codes + [450]) == 1.0...5.0)
+    }
+
+    @Test("small prices with a long tail, and counts that are mostly 0 or 1, are no percentages")
+    func skewedScores() {
+        let prices: [Double] = (1...400).map { 30 / Double($0) }
+        #expect(ScoreForm.ordinaryRange(of: prices) == prices[399]...prices[0])
+        let usual: [Double] = (0..<100).map { Double($0 % 2) }
+        #expect(ScoreForm.ordinaryRange(of: usual + [2, 5, 20, 30, 40, 60]) == 0.0...60.0)
+    }
+
     @Test("a long tail and rare high probabilities are not extreme")
     func ordinaryScores() {
         let tail: [Double] = (0..<100).map { pow(1.2, Double($0)) }

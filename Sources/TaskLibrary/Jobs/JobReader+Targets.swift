@@ -35,11 +35,13 @@ extension JobReader {
         guard isScale else { return }
         let scores: [Double?] = job.rows.map { row in row.reference.flatMap { ScoreVerifier.number(in: $0) } }
         guard let range = ScoreForm.ordinaryRange(of: scores.compactMap(\.self)) else { return }
-        let extreme: [Job.Row] = zip(job.rows, scores).filter { !range.contains($0.1 ?? range.lowerBound) }.map { $0.0 }
-        guard let first = extreme.first else { return }
+        let low: [Job.Row] = zip(job.rows, scores).filter { ($0.1 ?? range.lowerBound) < range.lowerBound }.map { $0.0 }
+        let high: [Job.Row] = zip(job.rows, scores).filter { ($0.1 ?? range.upperBound) > range.upperBound }.map { $0.0 }
+        let examples: [String] = (Array(low.prefix(1)) + high.prefix(1)).map { "\(($0.response ?? "").shown) (\(place($0)))" }
+        if examples.isEmpty { return }
         let fate = job.header.kind == .scores ? "predictors learn the nearest other score, and the test keeps them" : "they count as labels"
         notes.append(
-            "\(counted(extreme.count, "extreme score")) far from all others, such as \((first.response ?? "").shown) (\(place(first))): "
-                + "\(fate); if they mark missing values, empty those cells")
+            "\(counted(low.count + high.count, "extreme score")) far from all others, such as \(examples.joined(separator: " and ")): "
+                + "\(fate); if they mark missing values, empty those cells, and if they have another unit, convert them")
     }
 }

@@ -23,12 +23,33 @@ struct ScoreForm: Sendable, Hashable, Codable {
         range = ordinary
     }
 
-    /// The range of scores without the extreme ones, which lie far beyond a gap; nil if there are no scores.
+    /// The range of scores without the extreme ones; nil if there are no scores.
+    static func ordinaryRange(of scores: [Double]) -> ClosedRange<Double>? {
+        var kept = scores.sorted()
+        // The most extreme scores may hide others.
+        while let low = kept.first, let high = kept.last {
+            let rest = withoutPercentages(kept) ?? beforeGaps(kept)
+            if rest.count == kept.count { return low...high }
+            kept = rest
+        }
+        return nil
+    }
+
+    /// The scores up to 1, if most are fractions and the few others look like percentages, of which small ones leave no gap; else nil.
+    private static func withoutPercentages(_ sorted: [Double]) -> [Double]? {
+        let others: [Double] = sorted.map { abs($0) }.filter { $0 > 1 }.sorted()
+        guard others.count >= 2, 10 * others.count <= sorted.count, others[others.count - 1] <= 100 else { return nil }
+        // Most of a long tail lies near its beginning.
+        guard others[(others.count - 1) / 2] >= 20 else { return nil }
+        let shares: [Double] = sorted.filter { abs($0) <= 1 }
+        let fractions = shares.count { $0 != $0.rounded() }
+        return 2 * fractions > shares.count ? shares : nil
+    }
+
+    /// The scores without those that lie far beyond a gap; there must be at least one.
     ///
     /// The range grows from the middle half towards the nearer score, so a long tail without a gap stays within it.
-    static func ordinaryRange(of scores: [Double]) -> ClosedRange<Double>? {
-        let sorted = scores.sorted()
-        if sorted.isEmpty { return nil }
+    private static func beforeGaps(_ sorted: [Double]) -> [Double] {
         var (low, high) = (sorted.count / 4, sorted.count - 1 - sorted.count / 4)
         while low > 0 || high < sorted.count - 1 {
             let below: Double = low > 0 ? sorted[low] - sorted[low - 1] : .infinity
@@ -42,7 +63,7 @@ struct ScoreForm: Sendable, Hashable, Codable {
             }
             if below <= above { low -= 1 } else { high += 1 }
         }
-        return sorted[low]...sorted[high]
+        return Array(sorted[low...high])
     }
 
     /// Whether a number is one that surveys write for a missing value, such as 99, 998 or -9999.
