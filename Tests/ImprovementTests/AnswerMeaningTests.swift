@@ -249,7 +249,8 @@ struct AnswerMeaningTests {
         "patterns, paths and masks are learned as they are written",
         arguments: [
             "^a§.*", #"D:\data\§.txt"#, #"\\server\share§"#, #"\bword§\b"#, "[^a-z]{§}", "HEAD^§", "^1.§.0", #"CORP\user§"#, "[a-z]§[0-9]",
-            "https://example.org/§", "{name: §}",
+            "https://example.org/§", "{name: §}", "=B§^2*$C$1", "B§^2*$C$1", "=A§^2", "=SUM(A1:A§)", "=A§*B1", "=[@Price]^§",
+            #"=IF(A§ > 0, "in stock and ready to ship", "sold out")"#,
         ])
     func symbols(form: String) async throws {
         let job = try await job { form.replacing("§", with: "\($0)").jsonLiteral }.job
@@ -261,7 +262,8 @@ struct AnswerMeaningTests {
         #expect(try await job { "\"#### #### #### 10\($0)\"" }.job.rows[7].response == "#### #### #### 107")
     }
 
-    @Test("formulas stay mathematics", arguments: ["x^§", #"\frac{1}{§}"#, #"§\pi"#, #"\sqrt{§} \text{ cm}"#, "(a+b)^{§}"])
+    @Test(
+        "formulas stay mathematics", arguments: ["x^§", #"\frac{1}{§}"#, #"§\pi"#, #"\sqrt{§} \text{ cm}"#, "(a+b)^{§}", #"=\frac{1}{§}"#])
     func formulas(form: String) async throws {
         #expect(try await job { form.replacing("§", with: "\($0)").jsonLiteral }.job.header.kind == .math)
     }

@@ -25,6 +25,12 @@ enum AnswerNotation {
         return marks.count > 1 || result.contains("#") || isJoined ? nil : result
     }
 
+    /// Whether a text is a spreadsheet's formula: it has an absolute cell, or begins with `=` and names a cell, a column or a function.
+    static func isSpreadsheetFormula(_ text: String) -> Bool {
+        guard text.hasPrefix("=") || text.hasPrefix("{=") else { return !text.contains(" ") && text.contains(/\$[A-Z]{1,3}\$\d/) }
+        return !text.contains(/\\[a-z]{2,}/) && text.contains(/[A-Za-z]\$?\d|[A-Z]{2}\(|[A-Z]:\$?[A-Z]|\[@|[RC]\[/)
+    }
+
     /// Whether a text has a caret, or a backslash before a word.
     static func looksLikeFormula(_ text: String) -> Bool { text.contains(/\\[a-z]{2,}|\^/) }
 
@@ -33,12 +39,13 @@ enum AnswerNotation {
         guard looksLikeFormula(text), !text.contains(/^[A-Za-z]:\\|^\\\\|(?:^|[\[(|\/])\^|(?:^|[^\\A-Za-z])[A-Za-z]{4,}\^/) else {
             return false
         }
+        if isSpreadsheetFormula(text) { return false }
         return text.contains(/\\(?:[dt]?frac|sqrt|binom|text|begin|math[a-z]+)\s*[{\d]|\$.+\$/)
             || MathAnswer(reference: text)?.isReadable == true
     }
 
     /// Whether the signs of a text carry its meaning, as in patterns, paths and addresses.
     static func isSymbolic(_ text: String) -> Bool {
-        looksLikeJSON(text) || text.contains(/[\\^]|###|\.\*|\*\.|[\])][*+?{]|:\/\/|^[.~]*\/\w/)
+        looksLikeJSON(text) || isSpreadsheetFormula(text) || text.contains(/[\\^]|###|\.\*|\*\.|[\])][*+?{]|:\/\/|^[.~]*\/\w/)
     }
 }

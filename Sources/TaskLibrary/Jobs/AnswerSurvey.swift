@@ -125,7 +125,8 @@ struct AnswerSurvey {
     /// The kind of answers that have no structure and no marked result.
     private var kindOfPlainAnswers: JobKind {
         let isNumeric = share { number(in: $0) != nil } >= 0.9
-        if joinsLabels(isNumeric: isNumeric) { return .labelSets }
+        let areOfSpreadsheet = share(AnswerNotation.isSpreadsheetFormula) > 0.5
+        if !areOfSpreadsheet && joinsLabels(isNumeric: isNumeric) { return .labelSets }
         let isNamed = JobColumns.labelNames.contains(column) || column == "labels"
         let mayBeLabels = columns.solution == nil || !isNumeric
         let isClosed = mayBeLabels && areLabels(answers.map(\.text), isNumeric: isNumeric, isNamed: isNamed)
@@ -133,7 +134,7 @@ struct AnswerSurvey {
         if isNumeric && columns.solution == nil && areScores(mayBeLabels: isClosed) { return .scores }
         if isClosed { return .labels }
         if isNumeric && share({ $0.wholeMatch(of: /0[0-9]+/) != nil }) == 0 { return .numbers }
-        if respellsPrompts { return .exact }
+        if areOfSpreadsheet || respellsPrompts { return .exact }
         let isText = isFreeText && !quotesPassages
         if medianWords < Self.wordsOfProse, case let marked = share(AnswerNotation.looksLikeFormula), marked > (isText ? 0.5 : 0.1),
             2 * share(AnswerNotation.isFormula) > marked
