@@ -204,6 +204,22 @@ struct LogTests {
         #expect(message.contains("cut.jsonl.gz") && message.contains("compress it again"))
     }
 
+    @Test(
+        "a file of a batch may have one line, or none",
+        arguments: [
+            "", "\n", #"{"custom_id": "r0", "response": null, "error": {"code": "batch_expired", "message": "expired"}}"#,
+            #"{"custom_id":"r0","error":{"code":"batch_expired"}}"#,
+        ])
+    func shortBatchFile(errors: String) async throws {
+        let scratch = try Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let lines = Self.lines(in: "batch")
+        try scratch.write("input.jsonl", Array(lines.prefix(Self.count)))
+        try scratch.write("output.jsonl", Array(lines.suffix(Self.count).dropLast()))
+        try Data(errors.utf8).write(to: URL(fileURLWithPath: scratch.path("errors.jsonl")))
+        #expect(try await CheckRequest(task: TaskRequest(scratch.folder.path)).run().problems == Self.count - 1)
+    }
+
     @Test("a server's journal is a log")
     func journal() async throws {
         let scratch = try Scratch()

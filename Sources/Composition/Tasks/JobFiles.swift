@@ -42,28 +42,34 @@ package struct JobFiles: Sendable, Codable {
             }
             return found.first.map { folder + $0 }
         }
-        let isBatch = Result { try !tables.isEmpty && tables.allSatisfy { try Self.isOfBatch(folder + $0) } }
-        if case .success(true) = isBatch {
-            batchFiles = tables.map { folder + $0 }
+        let batch = Result { try Self.batch(among: tables.map { folder + $0 }) }
+        if case .success(let paths) = batch, !paths.isEmpty {
+            batchFiles = paths
             return
         }
         guard let train = try file(named: ["train", "training"]) else {
             // A damaged file matters only if the folder has no other rows.
-            if case .failure(let error) = isBatch { throw error }
+            if case .failure(let error) = batch { throw error }
             throw BadInput("the folder '\(path)' has no file with 'train' in its name; name the file to learn from")
         }
         rows = train
         if test == nil { foundTests = try [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]].compactMap(file) }
     }
 
-    /// Whether a file begins with a line of a batch, plain or gzipped.
-    private static func isOfBatch(_ path: String) throws -> Bool {
-        guard [".jsonl", ".gz"].contains(where: path.lowercased().hasSuffix), let handle = FileHandle(forReadingAtPath: path) else {
-            return false
+    /// The files that are not empty, if each begins with a request, a result or an error of a batch, plain or gzipped; else none.
+    private static func batch(among paths: [String]) throws -> [String] {
+        var found: [String] = []
+        for path in paths {
+            guard [".jsonl", ".gz"].contains(where: path.lowercased().hasSuffix), let handle = FileHandle(forReadingAtPath: path) else {
+                return []
+            }
+            let bytes = [UInt8](try handle.read(upToCount: 1 << 22) ?? Data())
+            let start = String(decoding: try RowFile.unpacked(first: 1 << 16, of: bytes, named: path), as: UTF8.self)
+            if start.allSatisfy(\.isWhitespace) { continue }
+            guard start.contains("\"custom_id\""), start.contains(/"method"|"status_code"|"batch_req_|"error"\s*:\s*\{/) else { return [] }
+            found.append(path)
         }
-        let bytes = [UInt8](try handle.read(upToCount: 1 << 22) ?? Data())
-        let start = String(decoding: try RowFile.unpacked(first: 1 << 16, of: bytes, named: path), as: UTF8.self)
-        return start.contains("\"custom_id\"") && ["\"method\"", "\"status_code\"", "\"batch_req_"].contains(where: start.contains)
+        return found
     }
 
     /// The digest of the file of rows, or of the digests of a batch's files.
