@@ -86,6 +86,16 @@ struct LibraryLogTests {
         #expect(both.calls.count == 7 && both.flaws.isEmpty)
     }
 
+    @Test("spans without content are recognised by OpenLLMetry's type of request", arguments: [false, true])
+    func requestTypeWithoutContent(isFlat: Bool) async throws {
+        let scratch = try Scratch()
+        defer { withExtendedLifetime(scratch) {} }
+        let type = isFlat ? #""attributes.llm.request.type": "chat""# : #""attributes": {"llm.request.type": "chat"}"#
+        let path = try scratch.write("spans.jsonl", (1...60).map { #"{"name": "openai.chat", "span_id": "a\#($0)", \#(type)}"# })
+        let message = await refusal { _ = try await CheckRequest(task: TaskRequest(path)).run() }
+        #expect(message.contains("TRACELOOP_TRACE_CONTENT=true") && !message.contains("--answer-field"), "\(message)")
+    }
+
     @Test("check names each library's switch for content, and offers no verifier for a log")
     func checkedWithoutContent() async throws {
         let scratch = try Scratch()

@@ -18,7 +18,9 @@ extension LogRecord {
         if let span, let name, let part = Part(event: name, body: node[["body"]].map { decoded(value: $0) ?? $0.spelled } ?? .null) {
             return [LogRecord(time: time(in: node), batchID: span, spanID: span, part: part)]
         }
-        let operation = attribute("operation.name")?.anything
+        // Older spans of OpenLLMetry name the operation in their own way; if they have numbered messages, content is not what they lack.
+        let requestType = attributes.stated("llm.request.type") ?? node.stated("attributes.llm.request.type")
+        let operation = (attribute("operation.name") ?? (attribute("prompt.0.content") == nil ? requestType : nil))?.anything
         let status = (node[["status", "code"]] ?? node[["status", "status_code"]])?.anything ?? ""
         let isFailure = status == "2" || status.hasSuffix("ERROR") || attributes.stated("error.type") != nil
         var record = LogRecord(response: attribute("output.messages"), isFailure: isFailure, time: time(in: node), spanID: span)
