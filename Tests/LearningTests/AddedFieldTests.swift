@@ -26,4 +26,24 @@ struct AddedFieldTests {
             }
         }
     }
+
+    @Test(
+        "a refusal that names no field is followed by a request without any added value",
+        arguments: [(400, #"{"error": {"message": "Sampling is not supported while thinking."}}"#), (422, "")],
+        ["", #", "stream": true"#, #", "top_k": 0"#])
+    func vagueRefusal(refusal: (status: Int, body: String), more: String) async throws {
+        let api = FakeChat { fields, _ in
+            let hasAdded = ["top_p", "presence_penalty", "frequency_penalty", "stream_options"].contains { fields[$0] != nil }
+            return fields["reasoning_effort"] != nil && hasAdded ? refusal : nil
+        }
+        try await Upstream.serving { upstream, _ in
+            try await api.serving { address in
+                try await upstream.serve("openai+\(address)#m") { server in
+                    let request = server.chat("2 + 2", #", "reasoning_effort": "high""# + more)
+                    let response = try await server.exchange("POST /v1/chat/completions", request)
+                    #expect(response.hasPrefix("HTTP/1.1 200"), "\(response)")
+                }
+            }
+        }
+    }
 }

@@ -108,7 +108,9 @@ struct RelayTests {
                     let before = upstream.requests.count
                     let response = try await server.exchange(Self.chat, server.chat("7", #", "stream": true, "temperature": 0"#))
                     #expect(response.hasPrefix("HTTP/1.1 \(expected)") && response.contains(words), "\(response)")
-                    #expect(!response.contains("0123456789") && upstream.requests.count == before + 1)
+                    // A refused request is repeated once without the added values.
+                    let calls = status == 400 ? 2 : 1
+                    #expect(!response.contains("0123456789") && upstream.requests.count == before + calls)
                 }
                 upstream.reply(Upstream.completion(#""content": null"#, finish: "content_filter"))
                 #expect(try await server.exchange(Self.chat, server.chat("7")).contains("content_filter"))

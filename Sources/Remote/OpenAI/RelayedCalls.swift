@@ -72,12 +72,17 @@ package final class RelayedCalls: Sendable {
         }
         var reply = try await post()
         // Each such request is refused once, since a shared dialect would let one client change the requests of another.
-        while !forResponses, [400, 422].contains(reply.status), let refused = reply.refused {
+        while !forResponses, let refused = Self.objection(in: reply) {
             let dropsOptions = asksForUsage && refused.text.contains("stream_options")
             if !dropsOptions && !(request["tools"] != nil && dialect.learnOfTools(from: refused)) {
                 // A request must not fail for a field that the client has not sent.
-                guard case let blamed = added.filter(refused.names), !blamed.isEmpty else { break }
-                unwanted.formUnion(blamed)
+                let blamed = added.filter(refused.names)
+                if blamed.isEmpty {
+                    let addsOptions = asksForUsage && request["stream_options"] == nil
+                    guard addsOptions || !added.isEmpty else { break }
+                    if addsOptions { asksForUsage = false }
+                }
+                unwanted.formUnion(blamed.isEmpty ? added : blamed)
             }
             if dropsOptions { asksForUsage = false }
             reply = try await post()
@@ -106,6 +111,8 @@ package final class RelayedCalls: Sendable {
             model: shared.address.model, prompt: try shared.text.prompt(of: try shared.text.prompt(of: conversation)), maximumTokens: 0,
             seed: 0)
         asked.dialect = shared.connection.dialect.now
+        var unwanted: Set<RequestField> = []
+        var added: Set<RequestField> = []
         func post() async throws -> Reply {
             var request = members
             request["tools"] = conversation.tools
@@ -114,12 +121,16 @@ package final class RelayedCalls: Sendable {
             for (field, value) in asked.fields where field == .messages || field == .prompt {
                 request[field.rawValue] = try Self.json(value)
             }
-            try adapt(&request, to: asked.dialect)
+            added = try adapt(&request, to: asked.dialect, without: unwanted)
             return try await send(request.text)
         }
         var reply = try await post()
         // As in `forward`, only this request learns from a refusal.
         while conversation.tools != nil, let refused = reply.isSuccess ? nil : reply.refused, asked.dialect.learnOfTools(from: refused) {
+            reply = try await post()
+        }
+        if Self.objection(in: reply) != nil && !added.isEmpty {
+            unwanted = added
             reply = try await post()
         }
         try relay.check(reply)
@@ -131,10 +142,16 @@ package final class RelayedCalls: Sendable {
         return try answer.choices.sorted { $0.index ?? 0 < $1.index ?? 0 }.map { ($0.text, try stopReason(of: $0)) }
     }
 
+    /// The error of a reply that may be about a field of the request; one about the token limit is the end of a paid answer.
+    private static func objection(in reply: Reply) -> ErrorBody? {
+        guard [400, 422].contains(reply.status) else { return nil }
+        let refused = reply.refused ?? ErrorBody(text: "")
+        return refused.isOutputLimitReached ? nil : refused
+    }
+
     /// Names the model in a request for completions, spells its token limit and seed as the endpoint does, and adds the neutral values.
     ///
     /// - Returns: The fields with a neutral value that it has added, which are none of `unwanted`.
-    @discardableResult
     private func adapt(_ request: inout JSONObjectText, to dialect: EndpointDialect, without unwanted: Set<RequestField> = []) throws
         -> Set<RequestField>
     {
