@@ -304,6 +304,20 @@ struct LogTests {
         #expect(await refusal { _ = try await request.run(in: store) }.contains("--embeddings"))
     }
 
+    @Test("a language model that is named as the encoder is referred to --model", arguments: ["llama", "qwen3", "qwen3_5"])
+    func modelAsEncoder(type: String) async throws {
+        let scratch = try Scratch()
+        let store = try scratch.store()
+        try FileManager.default.createDirectory(atPath: scratch.path("model"), withIntermediateDirectories: true)
+        for name in ["config.json", "tokenizer.json", "model.safetensors"] {
+            try scratch.write("model/" + name, [#"{"model_type": "\#(type)"}"#])
+        }
+        var request = ImprovementRequest(file: try scratch.signs(), seconds: 600)
+        request.embeddings = scratch.path("model")
+        let message = await refusal { _ = try await request.run(in: store) }
+        #expect(message.contains("holds a language model (\(type)); name it with --model"), "\(message)")
+    }
+
     @Test("--sure takes a share in any usual spelling, and refuses jobs whose answers are not right or wrong")
     func sureOption() async throws {
         #expect(["97%", "97 %", "97", "0.97", "0,97"].allSatisfy { ImprovementRequest.share(in: $0) == 0.97 })

@@ -31,7 +31,10 @@ package struct EncoderConfiguration: Sendable, Hashable {
         func load<Value: Decodable>(_ type: Value.Type, _ name: String) throws -> Value {
             try ConfigurationDocument.load(type, from: folder.appendingPathComponent(name), in: folder)
         }
-        guard has("modules.json") else { throw EncoderError(folder.path, "it has no modules.json, so it is not a sentence encoder") }
+        guard has("modules.json") else {
+            try Self.refuseLanguageModel(in: folder)
+            throw EncoderError(folder.path, "it has no modules.json, so it is not a sentence encoder")
+        }
         let modules = try load([Module].self, "modules.json").filter { !mayHaveHead || $0.path != Self.headFolder }
         try Self.check(modules, file: folder.appendingPathComponent("modules.json").path)
         architecture = try load(BERTArchitecture.self, "config.json")
@@ -51,6 +54,7 @@ package struct EncoderConfiguration: Sendable, Hashable {
             // Training on ModernBERT's whole context would take many gigabytes.
             if architecture.family == .modernbert { contextLength = min(contextLength, 512) }
         } else {
+            try Self.refuseLanguageModel(in: folder)
             self.init(try ConfigurationDocument.load(BERTArchitecture.self, from: folder.appendingPathComponent("config.json"), in: folder))
         }
     }
@@ -60,6 +64,22 @@ package struct EncoderConfiguration: Sendable, Hashable {
         pooling = .mean
         contextLength = min(architecture.positions, 512)
         lowercases = false
+    }
+
+    /// Throws if a folder holds a supported language model; the caller reports any other fault of the folder.
+    private static func refuseLanguageModel(in folder: URL) throws(EncoderError) {
+        struct Kind: Decodable {
+            let type: String
+
+            enum CodingKeys: String, CodingKey { case type = "model_type" }
+        }
+        let file = folder.appendingPathComponent("config.json")
+        guard let type = (try? ConfigurationDocument.load(Kind.self, from: file, in: folder))?.type else { return }
+        // A model that also reads images is supported by its part for text.
+        guard ModelConfiguration.supportedModelTypes.contains(where: { $0 == type || $0 == type + "_text" }) else { return }
+        throw EncoderError(
+            description: "\(folder.path.shown) holds a language model (\(type)); name it with --model, or use an encoder such as "
+                + EncoderError.example)
     }
 
     /// Requires a transformer, its pooling and at most a normalisation, in this order.
