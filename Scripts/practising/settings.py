@@ -2,6 +2,7 @@
 
 import functools
 import json
+import re
 import shlex
 import subprocess
 import sys
@@ -21,6 +22,8 @@ VALIDATION_ROWS = 200
 PUZZLES = ["leg_counting:max_animals=4", "letter_counting", "number_sequence", "products"]
 LEVELS = ["GoToLocalS5N2", "GoToObj", "GoToLocal"]
 TEST_GOALS = 500
+NUMBER = re.compile(r"(?:(?<![\w)])-)?\d+(?:,\d{3})*(?:\.\d+)?")
+LAST_NUMBERS = 3
 # The tests of these tasks of MBPP use a class or a module that only the reference solution provides.
 UNFIT_TASKS = {367, 596, 601, 927}
 
@@ -99,6 +102,11 @@ def result_of(row: Row) -> str:
     return str(json.loads(row["entry"])["answer"] if "entry" in row else row["answer"])
 
 
+def has_result(response: str, row: Row) -> bool:
+    """Whether the right number is among the last few numbers of a response, marked or not."""
+    return float(result_of(row).replace(",", "")) in [float(found.replace(",", "")) for found in NUMBER.findall(response)[-LAST_NUMBERS:]]
+
+
 @functools.cache
 def goals(*options: str) -> tuple[list[Row], list[Row], list[Row]]:
     """The training, validation and test goals. They come from one list without repetitions, so they share no game."""
@@ -119,7 +127,7 @@ SETTINGS = {
     "word-problems": Setting(word_problems, ("--verifier", "number"), 384),
     "bare-questions": Setting(bare_questions, ("--verifier", "number"), 384),
     "programs": Setting(programs, ("--verifier", "python-tests"), 384),
-    "puzzles": Setting(puzzles, ("--verifier", f"python:{GYM / 'reward.py'}"), 384),
+    "puzzles": Setting(puzzles, ("--verifier", f"python:{GYM / 'reward.py'}"), 384, has_result),
     "agent": Setting(
         lambda _: goals()[:2],
         ("--env", shlex.join(["python3", str(BABYAI / "babyai.py")])),

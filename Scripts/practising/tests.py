@@ -2,7 +2,6 @@
 
 import gzip
 import json
-import re
 from collections.abc import Callable
 from dataclasses import dataclass
 from pathlib import Path
@@ -10,7 +9,7 @@ from pathlib import Path
 from improving.jobs import Row, read_rows
 
 from . import official
-from .settings import GYM, HERE, PUZZLES, SETTINGS, goals, gsm8k, mbpp, printed_rows, puzzles, result_of
+from .settings import GYM, HERE, PUZZLES, SETTINGS, goals, gsm8k, has_result, mbpp, printed_rows, puzzles
 
 TEST_TOKENS = 1024
 HARDER_PUZZLES = [
@@ -19,8 +18,6 @@ HARDER_PUZZLES = [
     "number_sequence:min_value=-500,max_value=500,max_complexity=4",
     "products:min_terms=3,max_terms=3",
 ]
-NUMBER = re.compile(r"(?:(?<![\w)])-)?\d+(?:,\d{3})*(?:\.\d+)?")
-LAST_NUMBERS = 3
 
 
 @dataclass(frozen=True)
@@ -33,11 +30,6 @@ class Test:
     # Whether a response to a row is right in content, whatever its form.
     has_content: Callable[[str, Row], bool] | None = None
     maximum_tokens: int = TEST_TOKENS
-
-
-def has_result(response: str, row: Row) -> bool:
-    """Whether the right number is among the last few numbers of a response, marked or not."""
-    return float(result_of(row).replace(",", "")) in [float(found.replace(",", "")) for found in NUMBER.findall(response)[-LAST_NUMBERS:]]
 
 
 def official_rows(data: Path, file: str) -> list[Row]:
