@@ -7,7 +7,8 @@ import Texts
 @testable import Composition
 @testable import TaskLibrary
 
-/// The program at commit `32f52530` wrote the files in `Fixtures/32f52530`; they are never edited.
+/// The program at commit `32f52530` wrote the files in `Fixtures/32f52530`, and that at `d215eb2e` those in `Fixtures/format-8`;
+/// they are never edited.
 @Suite("Jobs, predictors and row digests that a release stored")
 struct GoldenJobTests {
     private static let fixtures = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/32f52530")
@@ -97,6 +98,16 @@ struct GoldenJobTests {
             #expect(row[["sure"]] == .bool(expected.isSure), "\(expected.text)")
             #expect(abs(confidence - expected.confidence) < 3e-4, "\(expected.text)")
         }
+    }
+
+    @Test("a job of format 8 and its predictor of format 5 keep tool calls as labels")
+    func callLabels() async throws {
+        let call = "<tool_call>\n" + #"{"name": "sort", "arguments": {"kind": "cold"}}"# + "\n</tool_call>"
+        let folder = Self.fixtures.deletingLastPathComponent().appendingPathComponent("format-8")
+        let job = try Job(storedAt: folder.appendingPathComponent("calls.job").path)
+        #expect(job.header.autodidactJob == 8 && job.header.codec?.callsTools == true && job.header.codec?.names.contains(call) == true)
+        let rows = try await answers(of: "../format-8/call-labels", to: ["Mail: snow on day 5", "Mail: snow in the lobby, please help"])
+        #expect(rows[0][["response"]] == .string(call) && rows.map { $0[["sure"]] } == [.bool(true), .bool(false)])
     }
 
     @Test("row digests of format 2 name the row whose solution ran out of time, and know the split of all others")
