@@ -5,7 +5,7 @@ import os
 import shutil
 import subprocess
 import sys
-from dataclasses import dataclass
+from dataclasses import dataclass, replace
 from pathlib import Path
 
 from improving.jobs import Row, read_rows, write_rows
@@ -199,6 +199,11 @@ def fast_trial(setting: str, label: str, changes: str, responses: int = 3200) ->
     return Trial(setting, f"fast-{label}-{responses}", "grpo", " ".join([f"steps={responses // 128}", *SHORTCUTS.values(), changes]))
 
 
+def reseeded(first: Trial) -> Trial:
+    return replace(first, label=f"{first.label}-seed2", seed=2)
+
+
+FAST_PUZZLES = fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=640)
 MUON = "training.optimizer=muon training.frozenShare=0.4 learningRate=1e-4"
 
 
@@ -218,6 +223,9 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *timings(),
     *(trial("instructions", method, 3e-5, responses=3200) for method in METHODS),
     *(fast_trial(setting, "3e-5", "learningRate=3e-5") for setting in ("instructions", "puzzles", "programs", "word-problems")),
+    FAST_PUZZLES,
+    reseeded(FAST_PUZZLES),
+    reseeded(trial("puzzles", "grpo", 3e-5)),
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
     *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),
