@@ -130,7 +130,6 @@ final class Improver {
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
         planner.endsLoops = mayLoop
-        planner.takesShortcuts = model.precision == .fastest && model.trained.policy is EmbeddedPolicy
         planner.overrides = model.overrides
         try await judgeTrial()
         let ending = try await open.runStages(plan: nextStage, run: run)

@@ -11,11 +11,6 @@ extension StagePlanner {
     /// The share of the gates' time that this trial gets, and the gain that it needs, since it decides how all the rest is spent.
     static let trialGate = (share: 0.3, gain: "0.05")
 
-    /// The settings that make practice faster; Scripts/practising/README.md has their speed and their accuracy.
-    private static let shortcuts = ["training.quantized": "true", "training.vocabularyTolerance": "0.01"]
-    /// The sampled batches that a round of GRPO should have, since it may leave the time of one unused.
-    private static let fewestBatches = 6.0
-
     /// Whether the next stage tries if learning bare results beats the model's own reasoning.
     func triesResults(after stages: [ImprovementResult.Stage]) -> Bool { isScreened && given > 0 && stages.isEmpty }
 
@@ -27,14 +22,11 @@ extension StagePlanner {
         if triesResults(after: stages) { return (fineTuning(), Self.trialShare) }
         if given > 0 && stages.count == 1 && stages[0].isPromoted { return (fineTuning(), 1) }
         let share = roundShare(of: seconds)
-        var plans = [batchedReinforcement(seconds: share * seconds), pairs(seconds: share * seconds)]
+        var plans = [reinforcement(), pairs(seconds: share * seconds)]
         for index in plans.indices { plans[index].settings["recipe.learningRate"] = practiceRate }
         if usesPseudoLabels {
             plans.insert(pseudoLabels(seconds: share * seconds), at: 1)
             plans[1].settings["recipe.replayedPerStep"] = "0"
-        }
-        if takesShortcuts {
-            for index in plans.indices { plans[index].settings.merge(Self.shortcuts) { $1 } }
         }
         let paying = plans.first { plan in stages.allSatisfy { $0.recipe != plan.recipe || $0.isPromoted } }
         return paying.map { ($0, share) }
@@ -53,19 +45,6 @@ extension StagePlanner {
 
     /// The rate that was measured on Granite, but no more than that of GRPO on SmolLM2-135M.
     private var practiceRate: String { rate(min(0.3, 1e-4 / defaults.rate)) }
-
-    /// GRPO that samples the problems of up to four steps together, since a small batch mostly waits for the weights.
-    private func batchedReinforcement(seconds: Double) -> StagePlan {
-        var plan = reinforcement()
-        // A step has four problems with eight responses each, and learns from about half of them.
-        let step = 32 * (costs.sample + costs.training / 2)
-        let steps = Int(min(4, seconds / step / Self.fewestBatches))
-        guard steps > 1 else { return plan }
-        plan.settings["recipe.steps"] = "\(min(CountLimits.repetitions, max(4, given + unsolved) / steps))"
-        plan.settings["recipe.problemsPerStep"] = "\(4 * steps)"
-        plan.settings["recipe.miniBatches"] = "\(steps)"
-        return plan
-    }
 
     private func pairs(seconds: Double) -> StagePlan {
         let rows = batch(within: 8...16, seconds: seconds, perRow: costs.answer + 3 * costs.sample + costs.training)

@@ -57,8 +57,6 @@ struct StagePlanner: Sendable {
     var endsLoops = false
     /// Whether the model practises by what its screen showed: the rows have no solutions, or only results that it reasons its way to.
     var isScreened = false
-    /// Whether a local adapter is trained at the fastest precision, so that practice may approximate further.
-    var takesShortcuts = false
     /// The user's own settings.
     var overrides: [String: String] = [:]
     /// The stages of notes that came before.

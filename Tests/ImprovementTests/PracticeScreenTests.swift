@@ -61,22 +61,6 @@ struct PracticeScreenTests {
         #expect(texts[1].hasPrefix(#"{"autodidactJob":4,"#) && !texts[1].contains("keepsColumns") && !texts[1].contains(#""columns":""#))
     }
 
-    @Test("a long round samples four steps together, and only the fastest precision takes shortcuts", arguments: [false, true])
-    func batches(takesShortcuts: Bool) throws {
-        func settings(seconds: Double) throws -> [String?] {
-            let costs = RowCosts(forward: 0.4, promptTokens: 50, responseTokens: 200, limit: 512, space: .open)
-            var planner = StagePlanner(
-                kind: .shortAnswers, given: 0, unsolved: 1_000, unlabelled: 0, heldOut: 100, testRows: 100, isOpenEnded: true,
-                defaults: TrainingDefaults(settings: [:], rate: 1e-4, batch: 8), costs: costs, limit: seconds)
-            (planner.isScreened, planner.takesShortcuts) = (true, takesShortcuts)
-            let plan = try #require(planner.screenedCandidate(after: [], seconds: seconds)).plan
-            return ["recipe.problemsPerStep", "recipe.miniBatches", "training.quantized"].map { plan.settings[$0] }
-        }
-        let quantized = takesShortcuts ? "true" : nil
-        #expect(try settings(seconds: 7_200) == ["16", "4", quantized])
-        #expect(try settings(seconds: 300) == ["4", nil, quantized])
-    }
-
     @Test("a screen counts right responses, solved problems and tokens")
     func figures() {
         func episode(_ verdict: Verdict, tokens: Int) -> Episode {
