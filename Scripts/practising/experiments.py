@@ -199,8 +199,16 @@ def fast_trial(setting: str, label: str, changes: str, responses: int = 3200) ->
     return Trial(setting, f"fast-{label}-{responses}", "grpo", " ".join([f"steps={responses // 128}", *SHORTCUTS.values(), changes]))
 
 
-def reseeded(first: Trial) -> Trial:
-    return replace(first, label=f"{first.label}-seed2", seed=2)
+def reseeded(first: Trial, seed: int = 2) -> Trial:
+    return replace(first, label=f"{first.label}-seed{seed}", seed=seed)
+
+
+def with_seeds(first: Trial, seeds: int = 2) -> list[Trial]:
+    return [first, *(reseeded(first, seed) for seed in range(2, seeds + 1))]
+
+
+def on_puzzles(label: str, changes: str) -> Trial:
+    return Trial("puzzles", label, "grpo", f"{changes} learningRate=3e-5")
 
 
 FAST_PUZZLES = fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=640)
@@ -223,8 +231,9 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *timings(),
     *(trial("instructions", method, 3e-5, responses=3200) for method in METHODS),
     *(fast_trial(setting, "3e-5", "learningRate=3e-5") for setting in ("instructions", "puzzles", "programs", "word-problems")),
-    FAST_PUZZLES,
-    reseeded(FAST_PUZZLES),
+    *with_seeds(FAST_PUZZLES),
+    *with_seeds(on_puzzles("engine", f"steps=20 problemsPerStep=4 {SHORTCUTS['vocabulary']} {SHORTCUTS['8bit']}")),
+    *with_seeds(on_puzzles("batches", f"steps=5 {SHORTCUTS['batches']}")),
     reseeded(trial("puzzles", "grpo", 3e-5)),
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
