@@ -15,16 +15,10 @@ struct Certification {
     init(accuracy: Double, risk: Double?, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) {
         let validation = Self.answers(in: measured.heldOut, of: measured)
         let test = Self.answers(in: measured.after, of: measured)
-        let training = job.rows.filter { $0.split == .train }
-        let meaning = MeaningCheck(validation: validation.compactMap { $0?.embedding })
-        let ignoresTools = job.header.codec?.callsTools == true
-        func text(of row: Job.Row) -> String {
-            row.conversation.flatMap { ignoresTools ? AskedConversation($0.turns).transcript : nil } ?? row.prompt
-        }
-        let novelty = NoveltyCheck(training: training.map(text), validation: job.answered(.heldOut).map(text), isOnlyCheck: meaning == nil)
-        var rule = SureRule(accuracy: accuracy, novelty: novelty, meaning: meaning, hasFairTest: hasFairTest)
-        rule.mostTurns = training.map { $0.conversation.map(SureRule.turns) ?? 1 }.max()
-        rule.ignoresTools = ignoresTools ? true : nil
+        var rule = SureRule(
+            accuracy: accuracy, training: job.rows.filter { $0.split == .train }.map(\.asked),
+            validation: job.answered(.heldOut).map(\.asked), ignoresTools: job.header.codec?.callsTools == true,
+            meaning: MeaningCheck(validation: validation.compactMap { $0?.embedding }), hasFairTest: hasFairTest)
         func samples(_ episodes: [Episode], _ answers: [RowAnswer?]) -> [LearnThenTest.Sample] {
             zip(episodes, answers).map { episode, answer in
                 let confidence = answer.flatMap { rule.probability(of: $0, to: FinalTest.question(of: episode.problem)) }

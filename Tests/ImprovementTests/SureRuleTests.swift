@@ -10,13 +10,22 @@ struct SureRuleTests {
         return AskedConversation(earlier + [ConversationTurn(.user, "a")])
     }
 
+    private static func storedRule(on rows: [AskedConversation], ignoresTools: Bool = false) throws -> SureRule {
+        let rule = SureRule(accuracy: 0.9, training: rows, validation: rows, ignoresTools: ignoresTools, meaning: nil, hasFairTest: true)
+        return try JSONDecoder().decode(SureRule.self, from: JSONEncoder().encode(rule))
+    }
+
+    @Test("the words of tools count in the rows if and only if they count in a question", arguments: [false, true])
+    func tools(areIgnored: Bool) throws {
+        let row = AskedConversation([ConversationTurn(.user, "snow")], tools: #"[{"name": "sort"}]"#)
+        let rule = try Self.storedRule(on: [row], ignoresTools: areIgnored)
+        #expect(rule.admits(row) && rule.admits(AskedConversation(row.turns, tools: #"[{"name": "delete"}]"#)) == areIgnored)
+        #expect(!rule.admits(AskedConversation([ConversationTurn(.user, "hail")], tools: row.tools)))
+    }
+
     @Test("a chat with more turns than any training row is unfamiliar, also once the rule is stored")
     func turns() throws {
-        let rows = (1...9).map { Self.chat(turns: $0).transcript }
-        var rule = SureRule(accuracy: 0.9, novelty: NoveltyCheck(training: rows, validation: rows), meaning: nil, hasFairTest: true)
-        #expect(rule.admits(Self.chat(turns: 5)))
-        rule.mostTurns = 4
-        let stored = try JSONDecoder().decode(SureRule.self, from: JSONEncoder().encode(rule))
+        let stored = try Self.storedRule(on: (1...4).map(Self.chat))
         #expect(stored.admits(Self.chat(turns: 4)) && !stored.admits(Self.chat(turns: 5)))
         #expect(!stored.isFamiliar(Self.chat(turns: 5), answeredWith: "b", embedding: nil))
     }

@@ -22,7 +22,7 @@ public struct RecordedCall: Sendable, Hashable, Codable {
     /// The messages as text, without the tools.
     public var text: String {
         let isOneResult = conversation.turns.count == 1 && conversation.turns[0].speaker == .tool
-        return isOneResult ? conversation.turns[0].text : AskedConversation(conversation.turns).transcript
+        return isOneResult ? conversation.turns[0].text : conversation.transcriptWithoutTools
     }
 }
 

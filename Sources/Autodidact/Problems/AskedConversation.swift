@@ -74,6 +74,9 @@ extension AskedConversation {
         return (head.filter { !$0.isEmpty } + body).joined(separator: "\n\n")
     }
 
+    /// The transcript without the definitions of the tools.
+    package var transcriptWithoutTools: String { AskedConversation(turns).transcript }
+
     /// A transcript without its tools, whose definitions must stand on one line, as those of rows do.
     package static func withoutTools(_ transcript: String) -> String {
         var paragraphs = transcript.split(separator: "\n\n", omittingEmptySubsequences: false)

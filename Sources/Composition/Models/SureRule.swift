@@ -16,14 +16,20 @@ package struct SureRule: Sendable, Hashable, Codable {
     /// True if the test kept its rare labels and counted near copies once, which those of earlier releases did not.
     private let hasFairTest: Bool?
     /// The most messages of the user in a training row, since a longer history can outweigh the newest; nil in earlier releases.
-    package var mostTurns: Int?
+    private let mostTurns: Int?
     /// True if the definitions of tools are constant, so that they are no part of the words that are judged.
-    package var ignoresTools: Bool?
+    private let ignoresTools: Bool?
 
-    /// A rule that has no threshold yet.
-    package init(accuracy: Double, novelty: NoveltyCheck, meaning: MeaningCheck?, hasFairTest: Bool) {
+    /// A rule for questions like those of the training and validation rows, which has no threshold yet.
+    package init(
+        accuracy: Double, training: [AskedConversation], validation: [AskedConversation], ignoresTools: Bool, meaning: MeaningCheck?,
+        hasFairTest: Bool
+    ) {
+        let text = { Self.text(of: $0, ignoresTools: ignoresTools) }
+        novelty = NoveltyCheck(training: training.map(text), validation: validation.map(text), isOnlyCheck: meaning == nil)
+        mostTurns = training.map(Self.turns).max()
         self.accuracy = accuracy
-        self.novelty = novelty
+        self.ignoresTools = ignoresTools ? true : nil
         self.meaning = meaning
         self.hasFairTest = hasFairTest
     }
@@ -37,21 +43,22 @@ package struct SureRule: Sendable, Hashable, Codable {
 
     /// Whether a question, with its response and its embedding, is like the rows of the job.
     package func isFamiliar(_ question: AskedConversation, answeredWith response: String, embedding: [Float]?) -> Bool {
-        hasUsualTurns(question) && !novelty.isNovel(text(of: question), answeredWith: response)
-            && meaning?.admits(embedding ?? []) != false
+        admits(question, answeredWith: response) && meaning?.admits(embedding ?? []) != false
     }
 
-    /// Whether any response to a question could be sure.
-    package func admits(_ question: AskedConversation) -> Bool { hasUsualTurns(question) && !novelty.isNovel(text(of: question)) }
-
-    private func text(of question: AskedConversation) -> String {
-        ignoresTools == true ? AskedConversation(question.turns).transcript : question.transcript
+    /// Whether a response to a question could be sure, or any response if it is nil.
+    package func admits(_ question: AskedConversation, answeredWith response: String? = nil) -> Bool {
+        Self.turns(of: question) <= mostTurns ?? .max
+            && !novelty.isNovel(Self.text(of: question, ignoresTools: ignoresTools == true), answeredWith: response)
     }
 
-    private func hasUsualTurns(_ question: AskedConversation) -> Bool { Self.turns(of: question) <= mostTurns ?? .max }
+    /// The text whose words are judged.
+    private static func text(of question: AskedConversation, ignoresTools: Bool) -> String {
+        ignoresTools ? question.transcriptWithoutTools : question.transcript
+    }
 
     /// The messages of the user in a question.
-    package static func turns(of question: AskedConversation) -> Int { question.turns.count { $0.speaker == .user } }
+    private static func turns(of question: AskedConversation) -> Int { question.turns.count { $0.speaker == .user } }
 }
 
 /// Detects prompts that are unlike the training rows, on which a model's confidence means little.

@@ -216,7 +216,7 @@ package struct PreparedJob: Sendable {
         if !job.header.labels.isEmpty { notes.append("a model at an endpoint is not held to the labels; describe them in --instruction") }
         job.header.labels = []
         for index in job.rows.indices where !instruction.isEmpty {
-            var conversation = job.rows[index].conversation ?? AskedConversation([ConversationTurn(.user, job.rows[index].prompt)])
+            var conversation = job.rows[index].asked
             if conversation.turns.contains(where: { $0.speaker == .system }) { continue }
             conversation.turns.insert(ConversationTurn(.system, instruction), at: 0)
             job.rows[index].conversation = conversation

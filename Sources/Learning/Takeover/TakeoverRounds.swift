@@ -39,7 +39,7 @@ struct TakeoverRounds: LearningRounds {
         files = LessonFiles(folder: runs.folder)
         self.start = try start.map { start in
             let rows = try start.rows(in: models.host.environment).compactMap { row in
-                let question = row.conversation ?? AskedConversation([ConversationTurn(.user, row.prompt)])
+                let question = row.asked
                 return row.response.map { RoundCalls.Call(request: question, question: question, answer: $0) }
             }
             if rows.isEmpty { models.host.environment.notify("note: an export holds no rows, so new models learn only from new requests") }

@@ -202,6 +202,9 @@ package struct Job: Sendable, Hashable {
         /// The whole row of the user's file as a JSON object; nil unless a user's program judges the responses.
         package var columns: String?
 
+        /// The conversation, or else the prompt as the user's only message.
+        package var asked: AskedConversation { conversation ?? AskedConversation([ConversationTurn(.user, prompt)]) }
+
         /// All responses to learn from.
         package var responses: [String] { response.map { [$0] + (alternatives ?? []) } ?? [] }
 

@@ -61,7 +61,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     /// shift offsets or be taken for one of the two texts.
     package func prompt(in conversation: AskedConversation) -> String {
         guard hasSingleMessages == true, let last = conversation.turns.last(where: { $0.speaker == .user }) else {
-            return (callsTools ? AskedConversation(conversation.turns) : conversation).transcript
+            return callsTools ? conversation.transcriptWithoutTools : conversation.transcript
         }
         if kind == .entities || layout != .whole { return last.text }
         return AskedConversation(conversation.dialogueTurns).transcript
