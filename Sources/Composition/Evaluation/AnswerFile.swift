@@ -40,8 +40,11 @@ package struct AnswerFile: Sendable {
     /// The file of a run, which another attempt with the same models, task and settings finds again.
     static func url(of manifest: RunManifest) throws -> URL {
         // Earlier releases named their files without these settings.
-        let added = [#""frozenShare":0,"optimizer":"adamw","#, #""quantized":false,"#, #","vocabularyTolerance":0}"#, #""miniBatches":1,"#]
-        let settings = added.reduce(manifest.settings) { $0.replacing($1, with: $1.hasSuffix("}") ? "}" : "") }
+        let added: [(text: String, replacement: String)] = [
+            (#""frozenShare":0,"optimizer":"adamw","#, ""), (#""quantized":false,"#, ""), (#","vocabularyTolerance":0}"#, "}"),
+            (#""miniBatches":1,"#, ""),
+        ]
+        let settings = added.reduce(manifest.settings) { $0.replacing($1.text, with: $1.replacement) }
         let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, settings].joined(separator: "\n")
         return try url(of: [manifest.model, manifest.teacher ?? ""], on: work)
     }
