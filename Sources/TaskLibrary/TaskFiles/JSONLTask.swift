@@ -45,6 +45,8 @@ public struct JSONLTask: TaskFamily {
     private let workedSolutions: [String: [String]]
     /// The labels of the training rows; empty unless the answers form a fixed set.
     private let labels: [String]
+    /// The result of the search for near duplicates, which depends on all problems and not on their splits.
+    private(set) var originals = Memoized<[Int?]>()
 
     /// The default token limit of a response: a few lines of reasoning.
     public static let defaultMaximumTokens = 256
@@ -187,6 +189,7 @@ public struct JSONLTask: TaskFamily {
         let kept = problems.indices.filter { !ids.contains(problems[$0].problem.id) }
         task.problems = kept.map { problems[$0] }
         task.places = kept.map { places[$0] }
+        task.originals = Memoized()
         return task
     }
 

@@ -1,6 +1,7 @@
 // Checks of a task before a run: whether it has enough problems, and the caveats about it.
 
 public import Autodidact
+import Synchronization
 import Texts
 
 /// A pair of near-duplicate problems, so that one reveals the other's answer.
@@ -16,6 +17,20 @@ public struct Likeness: Sendable, Hashable, Encodable {
 
     /// Whether one is practised and the other measured, or both measured apart.
     public var isLeak: Bool { split != earlierSplit }
+}
+
+/// A value that is computed when it is first needed, and then shared by all copies of its owner.
+final class Memoized<Value: Sendable>: Sendable {
+    private let stored = Mutex<Value?>(nil)
+
+    /// The stored value; the first call computes it.
+    func value(or compute: () -> Value) -> Value {
+        stored.withLock { stored in
+            let value = stored ?? compute()
+            stored = value
+            return value
+        }
+    }
 }
 
 extension JSONLTask {
@@ -47,7 +62,15 @@ extension JSONLTask {
     /// Prompts that differ in white space alone lie in one split; case and punctuation are not looked at by that, since records of runs
     /// rest on it. Points and commas between digits are kept, as are all signs of calculation.
     public var likenesses: [Likeness] {
-        var first: [String: (line: Int, split: Split)] = [:]
+        zip(problems, originals.value(or: findOriginals)).compactMap { row, original in
+            guard let earlier = original.map({ problems[$0] }) else { return nil }
+            return Likeness(line: row.line, earlier: earlier.line, split: row.problem.split, earlierSplit: earlier.problem.split)
+        }
+    }
+
+    /// Finds for each problem the index of the first that asks the same; nil for that one itself.
+    private func findOriginals() -> [Int?] {
+        var first: [String: Int] = [:]
         let hasConversations = problems.contains { $0.problem.conversation != nil }
         let groups = NearCopies(problems.map { ($0.problem.conversation?.dialogue ?? $0.problem.prompt, $0.problem.reference) }).groups
         let textKeys = problems[...].concurrentMap { _, problem in
@@ -57,11 +80,10 @@ extension JSONLTask {
             return keys
         }
         let allKeys = zip(textKeys, groups).map { $0 + ["\u{1}\($1)"] }
-        return zip(problems, allKeys).compactMap { row, keys in
-            let (line, problem) = row
+        return allKeys.enumerated().map { index, keys -> Int? in
             let known = keys.lazy.compactMap { first[$0] }.first
-            for key in keys where first[key] == nil { first[key] = known ?? (line, problem.split) }
-            return known.map { Likeness(line: line, earlier: $0.line, split: problem.split, earlierSplit: $0.split) }
+            for key in keys where first[key] == nil { first[key] = known ?? index }
+            return known
         }
     }
 

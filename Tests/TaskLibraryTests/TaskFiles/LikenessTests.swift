@@ -32,4 +32,16 @@ struct LikenessTests {
         #expect((30...110).contains(found.count { $0.isLeak }))
         #expect(try likenesses(["a", "b", "c"]).isEmpty)
     }
+
+    @Test("are searched for once, and again only if rows are left out")
+    func searchedOnce() throws {
+        let rows = ["Why?", "why", "WHY"].map { #"{"prompt": "\#($0)", "answer": "1"}"# }
+        let task = try JSONLTask(Array(rows.joined(separator: "\n").utf8), file: "f.jsonl", verifier: AnswerVerifier(.exact))
+        let ids = task.problems.map(\.problem.id)
+        let moved = task.moving([ids[0]: .train, ids[1]: .heldOut, ids[2]: .sealed])
+        #expect(task.likenesses.map(\.earlier) == [1, 1])
+        #expect(moved.originals.value { [] } == [nil, 0, 0])
+        #expect(moved.likenesses.map(\.split) == [.heldOut, .sealed] && moved.likenesses.map(\.earlierSplit) == [.train, .train])
+        #expect(moved.omitting([ids[0]]).likenesses == [Likeness(line: 3, earlier: 2, split: .sealed, earlierSplit: .heldOut)])
+    }
 }
