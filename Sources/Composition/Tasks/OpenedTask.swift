@@ -105,30 +105,35 @@ extension OpenedTask {
             try self.init(goals: bytes, path: path, name: file.path, fields: fields, verifier: rows, harness: harness, programs: programs)
             return
         }
-        func read(_ fields: RowFields) throws -> JSONLTask {
-            try JSONLTask(bytes, file: path, name: file.path, fields: fields, verifier: rows)
+        let content = try RowFile(bytes, named: path, fields: fields)
+        func read(_ fields: RowFields) -> Reading {
+            Reading { () throws(TaskFileError) in try JSONLTask(content, name: file.path, fields: fields, verifier: rows) }
         }
+        let current = read(fields)
+        var earlier = fields
+        earlier.trustsChoiceNumbers = true
         let isEarlier = rows.readsChoices && manifest.versions[Versions.choices] == nil
-        let misread = isEarlier ? Self.misreadChoices(by: read, fields: fields, knowing: known) : nil
+        let misread = isEarlier ? Self.misreadChoices(read(earlier), current: current, knowing: known) : nil
         if misread != nil {
             programs.environment.notify(
                 "warning: the release that began run \(manifest.runID) misread the numbered choices of \(path), and the run keeps that "
                     + "reading, so its figures are wrong; start a new run")
         }
-        self.init(try misread ?? read(fields), path: path, fields: fields)
+        self.init(try misread ?? current.get(), path: path, fields: fields)
     }
+
+    /// A file as a task, or the reason why it is refused.
+    private typealias Reading = Result<JSONLTask, TaskFileError>
 
     /// The task as earlier releases read it; nil if they read it as this one does, or if it cannot be that of the run.
     ///
     /// A run whose digests lack its rows, or whose file those releases refused, has had today's reading.
-    private static func misreadChoices(by read: (RowFields) throws -> JSONLTask, fields: RowFields, knowing known: KnownRows?) -> JSONLTask?
-    {
-        var earlier = fields
-        earlier.trustsChoiceNumbers = true
-        guard let task = try? read(earlier), case let problems = task.problems.map(\.problem),
-            known.map({ known in problems.contains { known.split(of: $0.question) != nil } }) != false
-        else { return nil }
-        return (try? read(fields))?.problems.map(\.problem) == problems ? nil : task
+    private static func misreadChoices(_ earlier: Reading, current: Reading, knowing known: KnownRows?) -> JSONLTask? {
+        guard case .success(let task) = earlier else { return nil }
+        let problems = task.problems.map(\.problem)
+        if let known, problems.allSatisfy({ known.split(of: $0.question) == nil }) { return nil }
+        if case .success(let today) = current, today.problems.map(\.problem) == problems { return nil }
+        return task
     }
 
     /// Whether it is a plain file of multiple-choice rows.
