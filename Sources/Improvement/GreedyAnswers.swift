@@ -18,13 +18,11 @@ struct GreedyAnswers {
 
     /// The judged answer to each problem; a prompt that leaves no room for a response counts as wrong.
     func episodes(on problems: [Problem]) async throws -> [Episode] {
-        let usage = usage ?? PolicyUsage(of: family)
         var decoding = isUnconstrained ? Decoding() : Decoding(of: family)
         decoding.expectsMalformed = isUntrained
-        var rollouts = Rollouts(
-            policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: PhaseMeter(clock: World.system.clock),
-            decoding: decoding)
-        rollouts.admitsOverlong = family.innermost is any GivenTask
+        let rollouts = Rollouts(
+            evaluating: policy, on: family, usage: usage ?? PolicyUsage(of: family), decoding: decoding,
+            meter: PhaseMeter(clock: World.system.clock))
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)(named: $0.id)) }
         return try await rollouts.episodes(
             on: problems, origins: origins, count: 1, options: .greedy(maximumTokens: family.card.maximumCompletionTokens)

@@ -38,7 +38,7 @@ struct ModelCandidate {
         let model = try await StageModel(name, request: request, instruction: job.instruction, endsLines: true, host: host)
         let policy = model.trained.policy
         var prepared = job
-        var limit = try prepared.fit(to: policy, maximumTokens: request.maximumTokens, keepsTest: true)
+        var limit = try prepared.fit(to: policy, maximumTokens: request.maximumTokens)
         var task = try await start(prepared, limit, model.backend)
         var screen: PracticeScreen?
         var practised: PracticeScreen?

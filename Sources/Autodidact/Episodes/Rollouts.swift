@@ -16,7 +16,7 @@ package struct Rollouts: Sendable {
     private let episodesPerChunk: Int
     private let watch: @Sendable (Verdict) throws -> Void
     /// Whether a prompt that leaves no room for a response counts as wrong, and is no error.
-    package var admitsOverlong = false
+    private var admitsOverlong = false
 
     /// Rollouts whose time is charged to the given phases.
     ///
@@ -37,6 +37,17 @@ package struct Rollouts: Sendable {
         self.verifying = verifying
         self.episodesPerChunk = episodesPerChunk
         self.watch = watch
+    }
+
+    /// Rollouts that measure a policy on a task; if a user has given its problems, one that is too long for the policy counts as wrong.
+    package init(
+        evaluating policy: any Policy, on family: any TaskFamily, usage: PolicyUsage, decoding: Decoding, meter: PhaseMeter,
+        watch: @escaping @Sendable (Verdict) throws -> Void = { _ in }
+    ) {
+        self.init(
+            policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: meter, sampling: .evaluate,
+            verifying: .evaluate, decoding: decoding, watch: watch)
+        admitsOverlong = family.innermost is any GivenTask
     }
 
     /// `count` episodes on each problem, in the order of the problems; `origins[i]` names the weights and draws of problem `i`.

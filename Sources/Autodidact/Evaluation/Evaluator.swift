@@ -97,13 +97,9 @@ public struct Evaluator: Sendable {
             events(.verdictMissing(phase: .evaluate, cause: $0))
         }
         let decoding = Decoding(of: family)
-        var rollouts = Rollouts(
-            policy: policy, environment: usage.environment, maximumTurns: usage.maximumTurns, meter: meter, sampling: .evaluate,
-            verifying: .evaluate, decoding: decoding
-        ) { verdict in
+        let rollouts = Rollouts(evaluating: policy, on: family, usage: usage, decoding: decoding, meter: meter) { verdict in
             if let reason = verdict.reasonOfMissing { try absences.note(reason) } else { try watch.note(verdict) }
         }
-        rollouts.admitsOverlong = family.innermost is any GivenTask
         let origins = problems.map { RolloutOrigin(weightsHash: weightsHash, key: Self.root("sample")(named: $0.id)) }
         // In a multi-turn environment a response is a whole episode, and each turn is sampled separately.
         let work = LongWork("evaluating", of: total, "responses", isCountedBelow: usage.maximumTurns == 1)

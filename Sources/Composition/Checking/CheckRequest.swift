@@ -168,7 +168,8 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         of model: MeasuredPolicy, on task: OpenedTask, problems: Int, keeping answers: AnswerFile?, in environment: RunEnvironment
     ) async throws -> EvalResultJSON {
         var task = task
-        if task.prepared != nil { task = task.moving(try task.overlongHeldOut(for: model.policy, notify: environment.notify)) }
+        task.overlongRule = .leftOut
+        if task.prepared != nil { try task.settleOverlong(in: .heldOut, for: model.policy, notify: environment.notify) }
         var model = model
         if let answers { model.keep(answers.answers) }
         let measurement = try await AnswerFile.keeping(answers, notify: environment.notify) {

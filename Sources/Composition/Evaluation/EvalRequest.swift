@@ -179,7 +179,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             if let option, programs.pluginModel != nil { throw BadInput("\(option) needs a language model; leave it out") }
             let adapted = try adapter.flatMap { try TrainedResult(exportedTo: URL(fileURLWithPath: $0)) }
             let improvements = named.map(\.improvement)
-            var rows = try await EvaluatedTask(asked, for: named, adapter: adapted, settings: settings, host: programs)
+            var rows = try await EvaluatedTask(
+                asked, for: named, adapter: adapted, settings: settings, overlong: isPlain ? .countedAsWrong : .leftOut, host: programs)
             let form = try TaskForm(among: settings)
             var opened = try rows.task(of: 0).posed(in: form, programs: programs)
             try opened.family.card.check(levels: levels)
@@ -207,7 +208,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             let file = try AnswerFile.open(
                 for: purpose + (hasNotes ? "notes " : "") + taskName, by: asking, isResumed: resumes, notify: environment.notify)
             let policies = try await policies(named, resolved: models, on: rows, backend: backend, keeping: file?.answers, host: programs)
-            if try rows.fit(to: policies.map(\.policy), keepsOverlong: isPlain, notify: environment.notify) {
+            if try rows.fit(to: policies.map(\.policy), notify: environment.notify) {
                 opened.pendingJudging?.changeDemand { $0 = nil }
                 opened = try rows.task(of: 0).posed(in: form, programs: programs)
             }

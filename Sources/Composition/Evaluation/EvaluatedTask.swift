@@ -16,16 +16,16 @@ struct EvaluatedTask {
     /// The token limit that the user or a model of numbers has set.
     private let limit: Int?
     private let isTest: Bool
-    /// Whether some rows exceed a model's context, and count as wrong.
-    private var hasOverlong = false
     /// The end of each prompt, by the place of a model that learned each row as one user's message, as in job files of format 1.
     private var flatEndings: [Int: String] = [:]
 
     /// - Parameters:
     ///   - adapter: The exported adapter of the first model.
     ///   - settings: The assignments of the evaluation, which may name rewards.
-    init(_ request: TaskRequest, for models: [EvaluatedModel], adapter: TrainedResult?, settings: [String], host: ProgramHost) async throws
-    {
+    init(
+        _ request: TaskRequest, for models: [EvaluatedModel], adapter: TrainedResult?, settings: [String], overlong: OverlongRule,
+        host: ProgramHost
+    ) async throws {
         let firstCard = try adapter == nil ? models[0].card : adapter?.card()
         results = [adapter ?? models[0].result] + models.dropFirst().map(\.result)
         cards = [firstCard] + models.dropFirst().map(\.card)
@@ -43,6 +43,7 @@ struct EvaluatedTask {
         } else {
             opened = try await host.task(try Self.request(request, of: models[0]), for: reading)
         }
+        opened.overlongRule = overlong
         for case (let card?, let improvement) in zip(cards, models.map(\.improvement)) where !card.job.labels.isEmpty {
             let labels = Set(card.job.labels)
             let unknown = (opened.rows as? JobTask)?.job.answered(.heldOut).compactMap(\.response).filter { !labels.contains($0) } ?? []
@@ -54,25 +55,22 @@ struct EvaluatedTask {
 
     /// Prompts each model as `apply` does, and finds the test rows and recognised rows that exceed the context of one.
     ///
-    /// - Parameter keepsOverlong: Whether those count as wrong; else they are left out.
     /// - Returns: Whether a task has changed.
-    mutating func fit(to policies: [any Policy], keepsOverlong: Bool, notify: (String) -> Void) throws -> Bool {
+    mutating func fit(to policies: [any Policy], notify: (String) -> Void) throws -> Bool {
         guard isTest || opened.prepared != nil else { return false }
-        var hasShrunk = false
+        let heldOut = opened.count(.heldOut, levels: [])
         for (place, policy) in policies.enumerated() {
             if let card = cards[place], card.isRecognised, card.job.columns.isFlat == true {
                 let isPlain = try card.job.kind != .preferences && policy.hasPlainPrompts()
                 flatEndings[place] = isPlain ? "\n" : ""
             }
-            let overlong = try task(of: place).overlongHeldOut(for: policy, areKept: keepsOverlong, notify: notify)
-            if overlong.isEmpty { continue }
-            if keepsOverlong { hasOverlong = true } else { (opened, hasShrunk) = (opened.moving(overlong), true) }
+            try opened.settleOverlong(in: .heldOut, for: policy, asked: try task(of: place), notify: notify)
         }
-        return hasShrunk || !flatEndings.isEmpty
+        return opened.count(.heldOut, levels: []) != heldOut || !flatEndings.isEmpty
     }
 
     /// The splits whose prompts must fit into the context of each model.
-    func checkedSplits(of task: OpenedTask) -> [Split] { hasOverlong ? [] : isTest || task.rows is JobTask ? [.heldOut] : Split.allCases }
+    func checkedSplits(of task: OpenedTask) -> [Split] { opened.unsettled(isTest || task.rows is JobTask ? [.heldOut] : Split.allCases) }
 
     /// The task of the model at a place.
     func task(of place: Int) throws -> OpenedTask {

@@ -20,15 +20,13 @@ extension ProgramHost {
 
 extension OpenedTask {
     /// The task with its token limit; a recognised job chooses one, and loses the rows that exceed the model's context.
-    package func fitted(to policy: any Policy, isAtEndpoint: Bool, maximumTokens: Int?, keepsTest: Bool = false, notify: (String) -> Void)
-        throws -> OpenedTask
-    {
+    package func fitted(to policy: any Policy, isAtEndpoint: Bool, maximumTokens: Int?, notify: (String) -> Void) throws -> OpenedTask {
         guard let read = prepared else { return try with(maximumTokens: maximumTokens ?? 0) }
         var changed = read
         if isAtEndpoint { changed.prepareForEndpoint() }
         let needsRoom = maximumTokens == nil && read.hasBareResults
         let wanted = needsRoom ? try changed.practiceLimit(for: policy) : maximumTokens
-        let limit = try changed.fit(to: policy, maximumTokens: wanted, keepsTest: keepsTest)
+        let limit = try changed.fit(to: policy, maximumTokens: wanted, overlongTest: overlongRule)
         for note in changed.notes.dropFirst(read.notes.count) { notify("note: " + note) }
         guard isAtEndpoint || changed.job.rows.count < read.job.rows.count else { return try with(maximumTokens: limit) }
         let bytes = try changed.job.file()

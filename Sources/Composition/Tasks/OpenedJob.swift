@@ -66,7 +66,9 @@ extension OpenedTask {
             path: URL(fileURLWithPath: path).standardizedFileURL.path, contentHash: ContentHash.hexadecimal(of: bytes),
             verifier: header.verifierName, rubric: header.rubric)
         file.harness = header.harness
-        return OpenedTask(family: family, file: file)
+        var task = OpenedTask(family: family, file: file)
+        task.overlongRule = overlongRule
+        return task
     }
 
     /// Reads the job file of an improvement in the user's store, which is trusted to name the programs of a harness.

@@ -7,6 +7,13 @@ import Sandbox
 package import TaskLibrary
 import Texts
 
+/// The treatment of a row that is to be measured, if its prompt leaves no room for a response.
+package enum OverlongRule: String, Sendable {
+    case countedAsWrong = "counted as wrong"
+    /// For measurements that need a response to every row, such as those of solvers, and for comparisons of methods.
+    case leftOut = "left out"
+}
+
 /// A task of the catalogue, or one that was read from a file.
 package struct OpenedTask: Sendable {
     package private(set) var family: any TaskFamily
@@ -20,6 +27,9 @@ package struct OpenedTask: Sendable {
     private(set) var moved: [Problem.ID: Split] = [:]
     /// The problems of the file that are left out: their solutions run out of time, or a near duplicate is measured in their place.
     package private(set) var omitted: [Problem.ID] = []
+    package var overlongRule = OverlongRule.countedAsWrong
+    /// The overlong problems that `settleOverlong` has left in their splits.
+    package private(set) var overlong: [Problem.ID: Split] = [:]
 
     package init(family: any TaskFamily, file: TaskFile?) { (self.family, self.file) = (family, file) }
 }
@@ -262,28 +272,32 @@ extension OpenedTask {
         }
     }
 
-    /// The moves that take prompts without room for a response out of the held-out split; none if no problem would be left.
+    /// Applies `overlongRule` to the prompts of a split that leave no room for a response, unless all are too long.
     ///
-    /// - Parameter areKept: Whether the caller only wants to know them, and counts them as wrong.
-    func overlongHeldOut(for policy: any Policy, areKept: Bool = false, notify: (String) -> Void) throws -> [Problem.ID: Split] {
-        let overlong = try overlongPrompts(for: policy, levels: [], in: [.heldOut])
-        guard let first = overlong.first, overlong.count != count(.heldOut, levels: []) else { return [:] }
-        let fate = areKept ? "counted as wrong" : "left out"
-        notify("note: \(counted(overlong.count, "row")) \(fate) that cannot fit into the model's context (\(first.fault))")
-        // An evaluation never reads sealed problems, whereas a solver may read training problems.
-        return Dictionary(overlong.map { ($0.id, Split.sealed) }) { kept, _ in kept }
+    /// - Parameter prompted: The same rows as this policy is asked them, if that differs.
+    package mutating func settleOverlong(
+        in split: Split, for policy: any Policy, asked prompted: OpenedTask? = nil, notify: (String) -> Void
+    ) throws {
+        let found = try (prompted ?? self).overlongPrompts(for: policy, levels: [], in: [split])
+        guard let first = found.first, found.count != count(split, levels: []) else { return }
+        let rows = counted(found.count, split == .sealed ? "test row" : "row")
+        notify("note: \(rows) \(overlongRule.rawValue) that cannot fit into the model's context (\(first.fault))")
+        if overlongRule == .leftOut && split == .heldOut {
+            // An evaluation never reads sealed problems, whereas a solver may read training problems.
+            self = moving(Dictionary(found.map { ($0.id, Split.sealed) }) { kept, _ in kept })
+        } else {
+            for row in found { overlong[row.id] = split }
+        }
     }
 
-    /// The sealed problems of a stored job that leave no room for a response; `improve` keeps them in its test.
-    package func overlongSealed(for policy: any Policy) throws -> Set<Problem.ID> {
-        rows is JobTask ? Set(try overlongPrompts(for: policy, levels: [], in: [.sealed]).map(\.id)) : []
-    }
+    /// Those of some splits whose prompts remain to be checked: all but the ones with settled overlong rows.
+    package func unsettled(_ splits: [Split]) -> [Split] { splits.filter { !overlong.values.contains($0) } }
 
     /// A recognised job without the training and held-out rows that leave no room for a response; nil if it has none, and for other tasks.
     func withoutOverlongRows(for policy: any Policy, notify: (String) -> Void) throws -> OpenedTask? {
         guard prepared != nil, try !overlongPrompts(for: policy, levels: [], in: Split.allCases).isEmpty else { return nil }
         // A run cuts a response off at the end of the context, so it reserves no room for one.
-        return try fitted(to: policy, isAtEndpoint: false, maximumTokens: 0, keepsTest: true, notify: notify)
+        return try fitted(to: policy, isAtEndpoint: false, maximumTokens: 0, notify: notify)
     }
 
     /// The prompts that leave no room for a response; throws for a conversation that the model would not get whole.
@@ -293,7 +307,7 @@ extension OpenedTask {
         if family.harness?.tools.isEmpty == true { return [] }
         let frame = try policy.prompt(for: "").count
         var check = ConversationCheck(policy)
-        var overlong: [(id: Problem.ID, fault: String)] = []
+        var found: [(id: Problem.ID, fault: String)] = []
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
             if !splits.contains(problem.split) { continue }
             if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
@@ -304,9 +318,9 @@ extension OpenedTask {
             let fault =
                 "\(own.place(of: line)): the prompt has \(tokens) tokens and leaves no room for a response in the "
                 + "\(policy.contextLength) of model '\(policy.name)'"
-            overlong.append((id: problem.id, fault: fault))
+            found.append((id: problem.id, fault: fault))
         }
-        return overlong
+        return found
     }
 
     /// The error text for a token limit that does not fit into the context; nil if it fits.

@@ -234,10 +234,10 @@ package struct PreparedJob: Sendable {
     /// - Parameters:
     ///   - maximumTokens: The user's own limit.
     ///   - leavesRoom: Whether responses may be longer than the given answers, since no training teaches the model their form.
-    ///   - keepsTest: Whether test rows stay even if they are too long, and count as wrong then.
+    ///   - overlongTest: The treatment of test rows that are too long.
     /// - Returns: The most tokens of a response.
     package mutating func fit(
-        to policy: any Policy, maximumTokens: Int? = nil, leavesRoom: Bool = false, keepsTest: Bool = false
+        to policy: any Policy, maximumTokens: Int? = nil, leavesRoom: Bool = false, overlongTest: OverlongRule = .countedAsWrong
     ) throws -> Int {
         var check = ConversationCheck(policy)
         let shown = job.header.isPromptedByHarness ? [] : job.rows
@@ -268,7 +268,8 @@ package struct PreparedJob: Sendable {
                     + "them, lower --maximum-tokens, or take another --model"
             )
         }
-        let stays: (Job.Row) -> Bool = { keepsTest && $0.split == .sealed && header.kind != .preferences && header.harness == nil }
+        let mayStay = overlongTest == .countedAsWrong && header.kind != .preferences && header.harness == nil
+        let stays: (Job.Row) -> Bool = { mayStay && $0.split == .sealed }
         let (kept, dropped) = (tooLong.filter(stays), tooLong.filter { !stays($0) })
         if let row = dropped.first { notes.append("\(counted(dropped.count, "row")) left out that \(cause) (\(files.place(of: row)))") }
         if let row = kept.first {

@@ -56,7 +56,8 @@ struct Arena {
         }
         improvement.seed = request.seed
         improvement.precision = request.precision
-        let read = try await Self.openTask(of: request, host: host)
+        var read = try await Self.openTask(of: request, host: host)
+        read.overlongRule = .leftOut
         let stated: String = read.prepared?.instruction ?? request.instruction ?? ""
         let instruction = try noted?.recordedInstruction ?? stated
         self.instruction = instruction
@@ -116,20 +117,17 @@ struct Arena {
         } else if let kept = try await task.trySolutions(notify: environment.notify) {
             task = kept
         }
-        self.task = task
         if let unknown = request.levels.first(where: { level in !task.family.card.levels.contains { $0.number == level } }) {
             let known = task.family.card.levels.map { "\($0.number)" }.joined(separator: ", ")
             throw BadInput("--level is \(unknown); allowed: the levels of \(task.family.card.slug): \(known)")
         }
-        let overlong = try task.overlongSealed(for: policy)
-        if !overlong.isEmpty {
-            environment.notify("note: \(counted(overlong.count, "test row")) left out that cannot fit into the model's context")
-        }
-        try task.checkPrompts(for: policy, levels: request.levels, in: overlong.isEmpty ? Split.allCases : [.train, .heldOut])
+        if task.rows is JobTask { try task.settleOverlong(in: .sealed, for: policy, notify: environment.notify) }
+        try task.checkPrompts(for: policy, levels: request.levels, in: task.unsettled(Split.allCases))
+        self.task = task
         preferences = try Self.preferences(of: request, for: lineUp, job: task.prepared?.preferences)
         teacher = try await taught?.policy(
             for: task, levels: request.levels, instruction: instruction, endsLines: read.prepared != nil, settings: backend, host: host)
-        testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock).filter { !overlong.contains($0.id) }
+        testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock).filter { task.overlong[$0.id] == nil }
         sharedPrefix = try await Self.sharedPrefix(of: Array(testRows.prefix(ComparisonBudget.fewestRows)), in: task.family, for: policy)
     }
 

@@ -58,7 +58,7 @@ final class NoteImprover {
         )
 
         var model = try await NoteModel(name, request: request, instruction: prepared.instruction, notebook: notebook, host: host)
-        var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true, keepsTest: true)
+        var limit = try prepared.fit(to: model.policy, maximumTokens: request.maximumTokens, leavesRoom: true)
         var opened = try await prepared.start(
             maximumTokens: limit, seconds: request.seconds - watch.seconds, backend: model.backend, host: host)
         try await model.openTeacher(for: opened, host: host)
