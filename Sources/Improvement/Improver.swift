@@ -22,10 +22,12 @@ final class Improver {
     private var evaluations = (temperature: String?.none, penalty: Float?.none, cache: EvaluationCache())
     /// The encoder with which rows were chosen; nil after a resumption, when the stage opens it anew.
     private var encoder: LabelEncoder?
-    /// The encoders of the predictors; nil after a resumption, when their search fetches them anew.
+    /// The encoders of the predictors; nil after their search, and after a resumption, when it fetches them anew.
     private var sources: [EncoderSource]?
     /// The time of the baselines if predictors compete; it would otherwise use up the gates' share of the shorter limit.
     private var baselineSeconds = 0.0
+    /// The answers by which a brief trial has ended the training, from which the final comparison goes on.
+    private var trialAnswers = PredictorContest.PairedAnswers()
 
     private var record: ImprovementRecord { open.record }
     private var environment: RunEnvironment { open.environment }
@@ -121,7 +123,7 @@ final class Improver {
 
     /// Runs the remaining stages and the test, and writes the report.
     func finish() async throws -> ImprovementResult {
-        try await PredictorContest(open: open).search(with: sources)
+        try await PredictorContest(open: open).search(with: sources.take())
         if let taken = record.contest?.seconds { planner.limit = max(planner.leastLimit(spent: 0), record.request.seconds - taken) }
         let earlier = evaluationSeconds
         let baselines = open.baselines()
@@ -170,10 +172,11 @@ final class Improver {
         let weights = try open.store.incumbent(of: stage.runID)
         try await model.trained.policy.restore(weights)
         let (cache, hash) = (evaluations.cache, weights.weightsHash)
-        let isCatchingUp = try await PredictorContest(open: open).isCatchingUp(
+        let (isCatchingUp, answers) = try await PredictorContest(open: open).judge(
             GreedyAnswers(family: open.task.family, policy: model.trained.policy), after: stage, known: { cache.greedy(of: hash, on: $0) },
             seconds: trial.seconds / 4)
         open.record.contest?.briefTrial?.isCatchingUp = isCatchingUp
+        if !isCatchingUp { trialAnswers = answers }
         open.record.evaluationSeconds += open.watch.seconds - began
         try open.save()
     }
@@ -257,7 +260,7 @@ final class Improver {
         let hash = weights.weightsHash
         let baseHash = model.base.weightsHash
         let choice = try await contest.choose(
-            against: improved, known: { cache.greedy(of: hash, on: $0) }, base: { cache.greedy(of: baseHash, on: $0) },
+            against: improved, after: trialAnswers, known: { cache.greedy(of: hash, on: $0) }, base: { cache.greedy(of: baseHash, on: $0) },
             seconds: 0.4 * (deadline - began))
         var decoding: PenaltyChoice?
         if mayLoop && hash != baseHash {

@@ -24,8 +24,14 @@ struct PredictorContest {
         let began: Double
         /// True if the language model may begin with a brief trial; nil in earlier releases, whose improvements resume without.
         var allowsTrial: Bool?
-        /// That trial, once it is planned.
+        /// The language model's short first training, which shows whether it can catch up with the predictor; nil if none is planned.
         var briefTrial: BriefTrial?
+    }
+
+    /// The answers of the language model and of the best predictor to the first held-out rows.
+    struct PairedAnswers {
+        var own: [Episode] = []
+        var rival: [Episode] = []
     }
 
     let open: OpenImprovement
@@ -153,13 +159,14 @@ struct PredictorContest {
         return (open.watch.seconds - began) * Double(rows) / Double(sample.count)
     }
 
-    /// The answers of the language model and a predictor to the first problems, until their difference is clear or the time is over.
+    /// Extends the answers of the language model and a predictor to the problems, until their difference is clear or the time is over.
     private func answers(
-        to problems: [Problem], by model: GreedyAnswers, and predictor: Predictor, known: (Problem) -> Episode?, seconds: Double
+        to problems: [Problem], by model: GreedyAnswers, and predictor: Predictor, after earlier: PairedAnswers,
+        known: (Problem) -> Episode?, seconds: Double
     ) async throws -> (own: [Episode], rival: [Episode], comparison: (lead: Double, pValue: Double)) {
         let scoring = JobScoring(open.record.header)
-        var own = problems.prefix { known($0) != nil }.compactMap(known)
-        var rival: [Episode] = []
+        var own = earlier.own + problems[earlier.own.count...].prefix { known($0) != nil }.compactMap(known)
+        var rival = earlier.rival
         var asked = 0
         var spent = 0.0
         var next = max(0, 16 - own.count)
@@ -172,7 +179,9 @@ struct PredictorContest {
                 asked += block.count
                 spent += open.watch.seconds - began
             }
-            rival += try await answers(of: predictor).episodes(on: Array(problems[rival.count..<own.count]))
+            if rival.count < own.count {
+                rival += try await answers(of: predictor).episodes(on: Array(problems[rival.count..<own.count]))
+            }
             comparison = scoring.comparison(of: own, with: rival)
             let affordable: Double = asked == 0 ? 16 : (seconds - spent) * Double(asked) / max(spent, 1e-9)
             next = seconds > spent ? Int(min(affordable, Double(own.count))) : 0
@@ -180,13 +189,14 @@ struct PredictorContest {
         return (own, rival, comparison)
     }
 
-    /// Whether the language model deserves more time after its brief trial; `known` and `seconds` are as in `choose`.
-    func isCatchingUp(_ model: GreedyAnswers, after stage: ImprovementResult.Stage, known: (Problem) -> Episode?, seconds: Double)
-        async throws -> Bool
+    /// Decides whether the language model deserves more time after its brief trial; `known` and `seconds` are as in `choose`.
+    func judge(_ model: GreedyAnswers, after stage: ImprovementResult.Stage, known: (Problem) -> Episode?, seconds: Double)
+        async throws -> (isCatchingUp: Bool, answers: PairedAnswers)
     {
-        guard let predictor = try best() else { return true }
+        guard let predictor = try best() else { return (true, PairedAnswers()) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
-        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
+        let (own, rival, comparison) = try await answers(
+            to: problems, by: model, and: predictor, after: PairedAnswers(), known: known, seconds: seconds)
         let scoring = JobScoring(open.record.header)
         let (reached, target) = (scoring.value(of: own), scoring.value(of: rival))
         let goesOn = BriefTrial.isCatchingUp(
@@ -194,22 +204,25 @@ struct PredictorContest {
         environment.notify(
             "After a brief trial, the language model has \(scoring.text(of: reached)) and the \(predictor.name) "
                 + "\(scoring.text(of: target)) on \(counted(own.count, "held-out row")), so training \(goesOn ? "goes on" : "ends").")
-        return goesOn
+        return (goesOn, PairedAnswers(own: own, rival: rival))
     }
 
     /// Compares the language model with the best predictor on the same held-out rows, and removes the predictor if it loses.
     ///
     /// - Parameters:
+    ///   - earlier: The answers that both have given already.
     ///   - known: The language model's answer to a problem, if a gate has asked for it.
     ///   - base: The same of the base model, which the winner must not be behind.
     ///   - seconds: The time for further answers.
     /// - Returns: The predictor if it has won, and the language model's answers.
-    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double) async throws
-        -> (winner: Predictor?, heldOut: [Episode])
-    {
+    func choose(
+        against model: GreedyAnswers, after earlier: PairedAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?,
+        seconds: Double
+    ) async throws -> (winner: Predictor?, heldOut: [Episode]) {
         guard let predictor = try best() else { return (nil, []) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
-        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
+        let (own, rival, comparison) = try await answers(
+            to: problems, by: model, and: predictor, after: earlier, known: known, seconds: seconds)
         let scoring = JobScoring(open.record.header)
         let name = "language model"
         let training = open.record.stages.reduce(0.0) { $0 + $1.summary.seconds }
