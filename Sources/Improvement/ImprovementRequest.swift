@@ -171,7 +171,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         // Bad arguments are refused before any call is paid for.
         var student = try student.resolvingContest(in: taught).student
         try student.validate()
-        try environment.checkEncoderFolder(named: embeddings)
+        try taught.checkEncoderFolder(named: embeddings)
         let learned = try student.earlierWinner(in: taught)?.card ?? student.start(in: taught)?.card()
         var asking = try TeacherAsking(self, teacher: teacher, learned: learned, environment: environment)
         let answers = try await asking.run()

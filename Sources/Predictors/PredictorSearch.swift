@@ -7,20 +7,22 @@ package import Tensors
 import Texts
 
 /// A pretrained encoder on this machine.
-package struct EncoderSource: Sendable, Hashable {
+package struct EncoderSource: Sendable {
     package let name: String
     package let folder: URL
+    /// Its weights and tokenizer, once `read` has read them.
+    private var kept: EncoderCheckpoint?
 
     package init(name: String, folder: URL) {
         self.name = name
         self.folder = folder
     }
 
-    /// Reads all its files, and throws if they are damaged or it cannot learn this kind of job; nil for any kind.
-    package func check(for kind: Target.Kind?) throws { _ = try checkpoint(for: kind) }
+    /// Reads all its files and keeps them, and throws if they are damaged or it cannot learn this kind of job; nil for any kind.
+    package mutating func read(for kind: Target.Kind?) throws { kept = try checkpoint(for: kind) }
 
     fileprivate func checkpoint(for kind: Target.Kind?) throws -> EncoderCheckpoint {
-        let checkpoint = try EncoderCheckpoint(folder: folder)
+        let checkpoint = try kept ?? EncoderCheckpoint(folder: folder)
         if kind == .entities || kind == .passage { try checkpoint.requireSupport(for: kind == .entities ? .words : .passage) }
         return checkpoint
     }
@@ -148,18 +150,18 @@ package struct PredictorSearch {
         if examples.isEmpty { return notes }
         if space.kind != .passage { try fitWords(share: encoders.isEmpty && !hasPool ? 0.7 : 0.25) }
         var starts: [Start] = []
-        for encoder in encoders where !isSolved && elapsed() < (encoder == encoders[0] ? 1 : Self.frozenShare) * seconds {
+        for (place, encoder) in encoders.enumerated() where !isSolved && elapsed() < (place == 0 ? 1 : Self.frozenShare) * seconds {
             let checkpoint: EncoderCheckpoint
             do {
                 checkpoint = try encoder.checkpoint(for: space.kind)
-            } catch  where encoder != encoders[0] {
+            } catch  where place > 0 {
                 notes.append("\(encoder.name) is left out: \(error)")
                 continue
             }
             for input in space.inputs(forPairs: examples[0].texts.count > 1) {
                 let name = URL(fileURLWithPath: encoder.name).lastPathComponent + (input == .similarity ? " as bi-encoder" : "")
                 let features = EncoderFeatures(checkpoint: checkpoint, input: input)
-                if let start = try probe(features, name: name, isOptional: encoder != encoders[0]) { starts.append(start) }
+                if let start = try probe(features, name: name, isOptional: place > 0) { starts.append(start) }
             }
         }
         if starts.isEmpty && !encoders.isEmpty && !isSolved {

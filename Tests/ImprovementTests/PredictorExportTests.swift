@@ -2,6 +2,7 @@ import Autodidact
 import Composition
 import Foundation
 import Predictors
+import Reports
 import RunStore
 import Testing
 
@@ -122,9 +123,10 @@ struct PredictorExportTests {
     func damagedEncoder(file: String, isAlone: Bool) async throws {
         let folder = scratch.folder.appending(path: "encoder")
         try FileManager.default.copyItem(at: Self.tests.appending(path: "ParityTests/Fixtures/encoders/wordpiece"), to: folder)
-        try environment.checkEncoderFolder(named: folder.path)
+        var checked = environment
+        try checked.checkEncoderFolder(named: folder.path)
         try Data("broken".utf8).write(to: folder.appending(path: file))
-        #expect(throws: BadInput.self) { try environment.checkEncoderFolder(named: folder.path) }
+        #expect(throws: BadInput.self) { try checked.checkEncoderFolder(named: folder.path) }
 
         let store = try scratch.store()
         var request = ImprovementRequest(file: try scratch.signs(), seconds: 600, model: isAlone ? nil : "seedling")
@@ -133,5 +135,21 @@ struct PredictorExportTests {
         let message = await refusal { _ = try await request.run(in: store, environment: environment) }
         #expect(message.hasPrefix("--embeddings: ") && message.contains(file), "\(message)")
         #expect(try ImprovementFolder.all(in: store).isEmpty)
+    }
+
+    @Test("the weights of an encoder that has been checked are not read again")
+    func checkedEncoder() async throws {
+        let folder = scratch.folder.appending(path: "encoder")
+        try FileManager.default.copyItem(at: Self.tests.appending(path: "ParityTests/Fixtures/encoders/wordpiece"), to: folder)
+        var checked = environment
+        try checked.checkEncoderFolder(named: folder.path)
+        try FileManager.default.removeItem(at: folder.appending(path: "model.safetensors"))
+        // No model can learn these labels, so the search goes on to the encoder.
+        let rows = (0..<100).map { (row: Int) -> String in "row \(row),\(row * row % 7 < 2 ? "ex" : "why")" }
+        var request = ImprovementRequest(file: try scratch.write("rows.csv", ["text,label"] + rows), seconds: 600)
+        request.by = .encoder
+        request.embeddings = folder.path
+        let result = try await request.run(in: try scratch.store(), environment: checked)
+        #expect(result.trials?.contains { $0.name == "frozen encoder encoder" } == true, "\(result.text())")
     }
 }

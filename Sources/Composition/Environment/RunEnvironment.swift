@@ -1,4 +1,5 @@
 public import Autodidact
+import Predictors
 public import RunStore
 public import Systems
 package import TaskLibrary
@@ -32,6 +33,8 @@ public struct RunEnvironment: Sendable {
     package var frontEnd: (any FrontEnd)?
     /// An encoder that is open already, for a run whose `recipe.embeddings` names it.
     package var labelEncoder: LabelEncoder?
+    /// The encoder that `checkEncoderFolder` has read, so that predictors need not read it again.
+    var checkedEncoder: EncoderSource?
     /// The answers that the teacher of an improvement has given to its rows.
     package var teacherAnswers: TeacherAnswers?
     /// Opens the store whose runs may be named as models; it returns nil if there is none.

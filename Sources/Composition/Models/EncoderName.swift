@@ -35,9 +35,9 @@ extension RunEnvironment {
                     failures.append("an encoder at an endpoint cannot be trained or exported; name a folder or a model of the hub")
                     continue
                 }
-                let source = EncoderSource(name: name, folder: folder)
+                var source = checkedEncoder.flatMap { $0.folder == folder ? $0 : nil } ?? EncoderSource(name: name, folder: folder)
                 // The search reads an encoder late, or never if the model on words is perfect.
-                if named != nil { try source.check(for: codec.kind) }
+                if named != nil { try source.read(for: codec.kind) }
                 sources.append(source)
             } catch let error where !(error is CancellationError) {
                 if named != nil { throw BadInput("--embeddings: \(errorMessage(for: error))") }
@@ -51,11 +51,13 @@ extension RunEnvironment {
     }
 
     /// Reads the encoder that `--embeddings` names if it is a folder, and throws `BadInput` if that is missing or damaged.
-    package func checkEncoderFolder(named name: String?) throws {
+    package mutating func checkEncoderFolder(named name: String?) throws {
         guard let name, name != HashedWordEncoder.name else { return }
         do {
             guard case .folder(let folder) = try EncoderName(name, on: try shelf()) else { return }
-            try EncoderSource(name: name, folder: folder).check(for: nil)
+            var source = EncoderSource(name: name, folder: folder)
+            try source.read(for: nil)
+            checkedEncoder = source
         } catch {
             throw BadInput("--embeddings: \(errorMessage(for: error))")
         }
