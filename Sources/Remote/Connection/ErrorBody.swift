@@ -60,6 +60,7 @@ extension ErrorBody {
     private static let creditCodes: Set = [
         "insufficient_quota", "billing_hard_limit_reached", "billing_not_active", "insufficient_balance", "insufficient_credits",
     ]
+    private static let rateCodes: Set = ["rate_limit_exceeded", "rate_limit_error", "too_many_requests", "resource_exhausted"]
     private static let keyCodes: Set = ["invalid_api_key", "api_key_invalid", "invalid_authentication_error", "authentication_error"]
 
     private func says(_ phrases: String...) -> Bool {
@@ -100,7 +101,7 @@ extension ErrorBody {
     var impliedStatus: Int {
         if isInvalidKey { return 401 }
         if isUnknownModel { return 404 }
-        if isOutOfCredit { return 429 }
+        if isOutOfCredit || codes.contains(where: { Self.rateCodes.contains($0.lowercased()) }) { return 429 }
         return exceedsContextLength || isContentFiltered || codes.contains("invalid_request_error") ? 400 : 502
     }
 

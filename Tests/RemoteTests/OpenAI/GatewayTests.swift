@@ -29,6 +29,13 @@ struct GatewayTests {
             (#"{"error": {"message": "Provider returned error", "code": 502}}"#, 1),
             (#"{"choices": [{"error": {"message": "Provider returned error", "code": 429}}]}"#, 0),
             (#"{"object": "error", "message": "The engine is dead", "code": 500}"#, 1),
+            (#"{"error": "The model is loading"}"#, 1), (#"{"error": {"message": "Slow down", "code": "429"}}"#, 0),
+            (#"{"type": "error", "error": {"type": "overloaded_error", "message": "Overloaded"}}"#, 1),
+            (#"{"choices": [], "error": {"message": "Check your plan", "code": "insufficient_quota"}}"#, 0),
+            (#"{"error": {"message": "Slow down", "type": "requests", "code": "rate_limit_exceeded"}}"#, 0),
+            (#"{"type": "error", "error": {"type": "rate_limit_error", "message": "Slow down"}}"#, 0),
+            (#"{"error": {"message": "Slow down", "code": "too_many_requests"}}"#, 0),
+            (#"{"error": {"message": "Slow down", "status": "RESOURCE_EXHAUSTED"}}"#, 0),
         ])
     func cost(body: String, calls: Int) async throws {
         let meter = SpendingMeter(limit: Spending(seconds: 100, calls: 10, tokens: 10_000)) { 0 }
