@@ -9,6 +9,7 @@ struct OlderCheckpointTests {
         arguments: [
             ("tokenizer.json", "vocab.txt", "AutoTokenizer"), ("tokenizer.json", "vocab.json", "AutoTokenizer"),
             ("tokenizer.json", "sentencepiece.bpe.model", "AutoTokenizer"), ("model.safetensors", "pytorch_model.bin", "AutoModel"),
+            ("tokenizer.json", "spiece.model", "AutoTokenizer"), ("model.safetensors", "pytorch_model.bin.index.json", "AutoModel"),
         ])
     func remedy(missing: String, found: String, converter: String) throws {
         let files = FileManager.default

@@ -25,8 +25,9 @@ package enum Conversion {
         if !has("tokenizer.json"), let found = tokenizerFiles.first(where: has) {
             return "has \(found) and no tokenizer.json; create that with transformers: \(tokenizer(folder))"
         }
-        guard !has(SafetensorsCollection.fileName), has("pytorch_model.bin") else { return nil }
-        return "has pytorch_model.bin and no \(SafetensorsCollection.fileName); create that with transformers: "
+        let weights = ["pytorch_model.bin", "pytorch_model.bin.index.json"].first(where: has)
+        guard !has(SafetensorsCollection.fileName), let weights else { return nil }
+        return "has \(weights) and no \(SafetensorsCollection.fileName); create that with transformers: "
             + python("from transformers import AutoModel as M", "M.from_pretrained(sys.argv[1]).save_pretrained(sys.argv[1])", folder.path)
     }
 
