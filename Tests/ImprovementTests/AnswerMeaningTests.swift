@@ -57,17 +57,29 @@ struct AnswerMeaningTests {
 
     // MARK: - References of a program
 
-    /// A job whose program accepts the responses that begin with `ok`.
-    private func judged(_ answer: (Int) -> String) async throws -> PreparedJob {
+    /// A job with this JSON as its answers, whose program accepts the responses that begin with `ok`.
+    private func judged(_ json: (Int) -> String) async throws -> PreparedJob {
         let function = try scratch.write("reward.py", ["def reward(completions, **_):", "    return [t[:2] == 'ok' for t in completions]"])
-        let lines = (0..<60).map { #"{"prompt": "p\#($0)", "answer": "\#(answer($0))"}"# }
+        let lines = (0..<60).map { #"{"prompt": "p\#($0)", "answer": \#(json($0))}"# }
         return try await scratch.job("rows.jsonl", lines) { $0.verifier = "python:" + function }
     }
 
     @Test("references that repeat are neither labels nor listed in the instruction")
     func repeatedReferences() async throws {
-        let prepared = try await judged { "rule:\($0 % 3)" }
+        let prepared = try await judged { "rule:\($0 % 3)".jsonLiteral }
         #expect(prepared.job.header.labels.isEmpty && prepared.instruction.isEmpty && prepared.job.rows.allSatisfy { $0.response == nil })
+    }
+
+    @Test(
+        "references are not learned, whatever kind of job they resemble",
+        arguments: [
+            "§", #"{"words": §, "forbidden": ["so"]}"#, #"["short", "at most § words"]"#, #""^ok.{§}$""#, #""\\frac{1}{§}""#,
+            #""A good reply is polite, gives § reasons and ends with a question to the customer.""#,
+        ])
+    func referenceForms(json: String) async throws {
+        let prepared = try await judged { json.replacing("§", with: "\($0)") }
+        #expect(prepared.job.rows.count == 60 && prepared.job.rows.allSatisfy { $0.response == nil && $0.reference != nil })
+        #expect(prepared.notes.contains { $0.contains("rejects 8 of 8 sampled answers") }, "\(prepared.notes)")
     }
 
     @Test("check says that the answers beside a few solutions are only references")
@@ -81,7 +93,7 @@ struct AnswerMeaningTests {
 
     @Test("of answers that are partly references, only the accepted ones are learned", arguments: [2, 4])
     func someReferences(period: Int) async throws {
-        let prepared = try await judged { $0 % period == 0 ? "rule:\($0)" : "ok \($0)" }
+        let prepared = try await judged { ($0 % period == 0 ? "rule:\($0)" : "ok \($0)").jsonLiteral }
         let withdrawn: [Int] = prepared.job.rows.filter { $0.response == nil }.map { $0.line - 1 }
         #expect(withdrawn == Array(stride(from: 0, to: 60, by: period)))
         let words = "rejects \(60 / period) of 60 answers"
@@ -136,6 +148,8 @@ struct AnswerMeaningTests {
             #"{"who": ["York"], "where": ["New York"]}"#, #"{"who": "York", "where": "New York"}"#,
             #"[["York", "who"], ["New York", "where"]]"#,
             #"[{"text": "York", "type": "who"}, {"text": "New York", "type": "where"}]"#,
+            #"{"entities": [{"text": "York", "label": "who"}, {"text": "New York", "label": "where"}]}"#,
+            #"[{"word": "York", "entity_group": "who"}, {"word": "New York", "entity_group": "where"}]"#,
         ])
     func mentions(answer: String) async throws {
         let job = try await job(column: "entities", text: { "York left New York, and York is in New York, not Yorkton \($0)" }) { _ in

@@ -292,7 +292,9 @@ struct LogTests {
         #expect(result.sure?.isCertified == false && result.sure?.passed.right == 40)
     }
 
-    @Test("an encoder that is named as the model is referred to --embeddings", arguments: ["bert", "roberta", "modernbert"])
+    @Test(
+        "an encoder that is named as the model is referred to --embeddings",
+        arguments: ["bert", "distilbert", "roberta", "mpnet", "modernbert"])
     func encoderAsModel(type: String) async throws {
         let scratch = try Scratch()
         let store = try scratch.store()

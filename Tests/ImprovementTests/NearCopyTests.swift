@@ -145,12 +145,27 @@ struct NearCopyTests {
         #expect(job.answered(.train).count == 4 * 36)
     }
 
-    @Test("the test has its share of rows whose label no other row has")
-    func rareLabels() async throws {
-        let lines = (0..<800).map { "\(Self.message($0).prefix(4).joined(separator: " ")),\($0 % 8 == 0 ? "case\($0)" : "usual\($0 % 3)")" }
-        let prepared = try await scratch.job("rows.csv", ["text,label"] + lines) { $0.kind = .labels }
-        let rare = prepared.job.answered(.sealed).count { $0.response?.hasPrefix("case") == true }
-        #expect(5...22 ~= rare)
+    /// Rows as JSON with a text at `§` and a label at `¶`, and the rule for the numbers of the rows whose label is their own.
+    static let rareFiles: [(row: String, isRare: @Sendable (Int) -> Bool)] = [
+        (#"{"text": "§", "label": "case¶"}"#, { $0 % 8 == 0 }), (#"{"text": "§", "label": "case¶"}"#, { $0 % 4 == 0 }),
+        (#"{"text": "§", "label": "case¶"}"#, { $0 >= 700 }), (#"{"text": "§", "label": ¶}"#, { $0 % 8 == 0 }),
+        (#"{"premise": "§", "hypothesis": "so §", "label": "case¶"}"#, { $0 % 8 == 0 }),
+        (#"{"messages": [{"role": "user", "content": "§"}, {"role": "assistant", "content": "case¶"}]}"#, { $0 % 8 == 0 }),
+        (#"{"request": {"messages": [{"role": "user", "content": "§"}]}, "response": "case¶"}"#, { $0 % 8 == 0 }),
+    ]
+
+    @Test("the test has its share of rows whose label no other row has", arguments: rareFiles.indices)
+    func rareLabels(index: Int) async throws {
+        let (row, isRare) = Self.rareFiles[index]
+        let lines = (0..<800).map { number -> String in
+            let label = isRare(number) ? 9_000 + number : number % 3
+            return row.replacing("§", with: Self.message(number).prefix(4).joined(separator: " ")).replacing("¶", with: "\(label)")
+        }
+        let prepared = try await scratch.job("rows.jsonl", lines) { $0.kind = .labels }
+        let tested = prepared.job.answered(.sealed)
+        let rare = tested.count { isRare($0.line - 1) }
+        let expected = (0..<800).count(where: isRare) / 8
+        #expect(tested.count == 100 && rare >= expected / 3 && rare <= 2 * expected)
         #expect(prepared.notes.contains { $0.hasPrefix("no training row has the label of \(rare) test rows") })
     }
 }

@@ -3,6 +3,8 @@ import Composition
 import Foundation
 import Testing
 
+@testable import Improvement
+
 @Suite("The prompts that a rule of --sure takes for familiar")
 struct SureRuleTests {
     private static func chat(turns: Int) -> AskedConversation {
@@ -28,6 +30,13 @@ struct SureRuleTests {
         let stored = try Self.storedRule(on: (1...4).map(Self.chat))
         #expect(stored.admits(Self.chat(turns: 4)) && !stored.admits(Self.chat(turns: 5)))
         #expect(!stored.isFamiliar(Self.chat(turns: 5), answeredWith: "b", embedding: nil))
+    }
+
+    @Test("an answer to a familiar question is not sure if the model has read only a part of it", arguments: [false, true])
+    func readInPart(isCut: Bool) throws {
+        var rule = try Self.storedRule(on: [Self.chat(turns: 1)])
+        rule.threshold = 0.5
+        #expect(rule.isSure(of: RowAnswer(response: "b", probability: 1, isInputTruncated: isCut), to: Self.chat(turns: 1)) == !isCut)
     }
 
     @Test("a text well beyond the longest training row is unfamiliar, however much the lengths vary")

@@ -54,11 +54,17 @@ struct LongTextTests {
         #expect(try vector(ending: "x") == vector(ending: "y"))
     }
 
-    @Test("the model on words learns a label that only the last word tells, and an earlier one reports its cut")
-    func words() throws {
-        let examples = (0..<20).map {
-            Example(texts: [Self.text("so", 700) + ($0 % 2 == 0 ? " up" : " down")], target: .label($0 % 2), kind: .label)
-        }
+    /// Long texts with the two cues that may stand at `§`.
+    static let cued: [(text: String, cues: [String])] = [
+        (text("so", 700) + " §", ["up", "down"]), (text("so", 700) + " § " + text("so", 700), ["up", "down"]),
+        (text("so", 700) + " §", ["up not down", "down not up"]), (String(repeating: "的", count: 3_000) + "§", ["上", "下"]),
+        (String(repeating: "z", count: 9_000) + " §", ["up", "down"]), (String(repeating: "-", count: 2_000) + "§", ["up", "down"]),
+    ]
+
+    @Test("the model on words learns a label that only late words tell, and an earlier one reports its cut", arguments: cued.indices)
+    func words(index: Int) throws {
+        let (text, cues) = Self.cued[index]
+        let examples = (0..<20).map { Example(texts: [text.replacing("§", with: cues[$0 % 2])], target: .label($0 % 2), kind: .label) }
         let model = WordModel(training: examples, in: OutputSpace(.label, names: ["a", "b"], training: examples))
         #expect(examples.prefix(2).map(model.logits).map { $0[0] > $0[1] } == [true, false] && !model.cuts(examples[0]))
         let earlier = try #require(WordClassifier(arrays: model.classifier.arrays, analyzer: .ngrams, outputs: 2))
