@@ -14,8 +14,6 @@ struct FinalTest {
     var isAtEndpoint = false
     /// The predictor that gives the improved answers, to all test rows whatever the budget; nil for a language model.
     var predictor: TestedPredictor?
-    /// The language model's answers to held-out rows, beside those that the gates know.
-    var validated: [Episode] = []
     /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
     var overtime = 0.0
     /// Whether a predictor answers the held-out rows too, which propose the thresholds of `--sure`.
@@ -86,7 +84,7 @@ struct FinalTest {
 
     /// Answers as many rows as the budget allows, which under a meter may be none.
     ///
-    /// - Parameter known: The evaluations of the gates.
+    /// - Parameter known: The answers to held-out rows that the gates and the choices after them have asked for.
     func run(known: EvaluationCache) async throws -> Measurement {
         let family = improved.family
         let isConstrained = if case .labels = family.responseSpace { !isAtEndpoint && predictor == nil } else { false }
@@ -111,10 +109,9 @@ struct FinalTest {
         let played = blocks.flatMap(\.after)
 
         let heldOut = calibrates && !played.isEmpty ? try improved.problems(.heldOut, atMost: CountLimits.items) : []
-        let answered = Dictionary(validated.map { ($0.problem.id, $0) }) { first, _ in first }
-        func answer(to problem: Problem) -> Episode? { answered[problem.id] ?? known.greedy(of: weightsHash, on: problem) }
-        var calibrating = heldOut.compactMap { answer(to: $0) }
-        let missing = heldOut.filter { answer(to: $0) == nil }
+        let validated = calibrates ? await improved.keeping(in: known, as: weightsHash) : improved
+        var calibrating = heldOut.compactMap(validated.known)
+        let missing = heldOut.filter { validated.known($0) == nil }
         let wanted = Array(missing.prefix(max(0, plan.calibrationRows - calibrating.count)))
         calibrating += try await inBlocks(
             wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, improved.episodes

@@ -1,4 +1,5 @@
 import Autodidact
+import Backends
 import Foundation
 import Randomness
 import RunStore
@@ -15,9 +16,33 @@ struct GreedyAnswers {
     var usage: PolicyUsage?
     /// Whether the policy has not learned the form of the answers.
     var isUntrained = false
+    /// The cache that `keeping(in:as:)` has added, with the policy's state at that time.
+    private(set) var kept: (cache: EvaluationCache, state: EvaluationCache.ModelState)?
+
+    /// The same answers to held-out problems, shared with the gates; valid until the policy's weights or penalty change.
+    func keeping(in cache: EvaluationCache, as weightsHash: String) async -> GreedyAnswers {
+        precondition(!isUnconstrained && !isUntrained && usage == nil, "a cache holds the answers that a gate would get")
+        let penalty: Float = await (policy as? EmbeddedPolicy)?.greedyPenalty ?? 0
+        var answers = self
+        answers.kept = (cache, EvaluationCache.ModelState(weightsHash: weightsHash, frequencyPenalty: penalty))
+        return answers
+    }
+
+    /// The answer to a problem if the cache has it.
+    func known(_ problem: Problem) -> Episode? { kept.flatMap { $0.cache.greedy(of: $0.state, on: problem) } }
 
     /// The judged answer to each problem; a prompt that leaves no room for a response counts as wrong.
     func episodes(on problems: [Problem]) async throws -> [Episode] {
+        guard let kept else { return try await newEpisodes(on: problems) }
+        precondition(problems.allSatisfy { $0.split == .heldOut }, "only held-out problems are kept")
+        let earlier: [Episode?] = problems.map(known)
+        var new = try await newEpisodes(on: zip(problems, earlier).filter { $1 == nil }.map(\.0))[...]
+        // A gate limits the missing verdicts among its own responses, so it must not find any here.
+        kept.cache.keep(greedy: new.filter { $0.verdict.reward != nil }, of: kept.state)
+        return earlier.map { $0 ?? new.removeFirst() }
+    }
+
+    private func newEpisodes(on problems: [Problem]) async throws -> [Episode] {
         var decoding = isUnconstrained ? Decoding() : Decoding(of: family)
         decoding.expectsMalformed = isUntrained
         let rollouts = Rollouts(

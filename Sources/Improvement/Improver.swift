@@ -18,8 +18,8 @@ final class Improver {
     let open: OpenImprovement
     private let model: StageModel
     private var planner: StagePlanner
-    /// The evaluations of the last stages that decoded in one way.
-    private var evaluations = (temperature: String?.none, penalty: Float?.none, cache: EvaluationCache())
+    /// The language model's answers to held-out rows, which the gates, the choices after them and the calibration share.
+    private let evaluations = EvaluationCache()
     /// The encoder with which rows were chosen; nil after a resumption, when the stage opens it anew.
     private var encoder: LabelEncoder?
     /// The encoders of the predictors; nil after their search, and after a resumption, when it fetches them anew.
@@ -171,10 +171,11 @@ final class Improver {
         let began = open.watch.seconds
         let weights = try open.store.incumbent(of: stage.runID)
         try await model.trained.policy.restore(weights)
-        let (cache, hash) = (evaluations.cache, weights.weightsHash)
+        let trained = GreedyAnswers(family: open.task.family, policy: model.trained.policy)
+        let kept = await trained.keeping(in: evaluations, as: weights.weightsHash)
+        // A service may answer differently each time, so the next gate asks it anew.
         let (isCatchingUp, answers) = try await PredictorContest(open: open).judge(
-            GreedyAnswers(family: open.task.family, policy: model.trained.policy), after: stage, known: { cache.greedy(of: hash, on: $0) },
-            seconds: trial.seconds / 4)
+            trained.policy is EmbeddedPolicy ? kept : trained, after: stage, known: kept.known, seconds: trial.seconds / 4)
         open.record.contest?.briefTrial?.isCatchingUp = isCatchingUp
         if !isCatchingUp { trialAnswers = answers }
         open.record.evaluationSeconds += open.watch.seconds - began
@@ -197,15 +198,9 @@ final class Improver {
         let folder = open.folder
         environment.notify(
             "Stage \(record.stages.count + 1): \(plan.source) (\(plan.recipe)), for up to \(Figures.seconds(plan.training - earlier))")
-        let temperature = plan.settings["evaluation.temperature"]
-        let stated: String? = model.overrides[PenaltyChoice.settingKey] ?? plan.settings[PenaltyChoice.settingKey]
-        let penalty: Float? = stated.flatMap { Float($0) }.flatMap { $0 > 0 ? $0 : nil }
-        if temperature != evaluations.temperature || penalty != evaluations.penalty {
-            evaluations = (temperature, penalty, EvaluationCache())
-        }
         let resumed = try pending.progress.map { TimeBudget.Checkpoint(progress: $0, snapshot: try folder.snapshot(step: $0.step)) }
         let (runID, summary, counts) = try await open.run(
-            try request(for: plan), on: model.trained, encoder: encoder, evaluations: evaluations.cache
+            try request(for: plan), on: model.trained, encoder: encoder, evaluations: evaluations
         ) {
             TimeBudget(training: plan.training, evaluation: plan.evaluation, clock: clock, resuming: resumed) {
                 [record, watch = open.watch] checkpoint in
@@ -256,19 +251,18 @@ final class Improver {
         let base = earlier == nil ? try await startAsItAnswers() : nil
         var deadline = min(limit, open.watch.seconds + 0.19 * limit - evaluationSeconds)
         try await policy.restore(weights)
-        let cache = evaluations.cache
         let hash = weights.weightsHash
         let baseHash = model.base.weightsHash
+        let validated = await improved.keeping(in: evaluations, as: hash)
+        let untrained = await improved.keeping(in: evaluations, as: baseHash).known
         let choice = try await contest.choose(
-            against: improved, after: trialAnswers, known: { cache.greedy(of: hash, on: $0) }, base: { cache.greedy(of: baseHash, on: $0) },
-            seconds: 0.4 * (deadline - began))
+            against: validated, after: trialAnswers, known: validated.known, base: untrained, seconds: 0.4 * (deadline - began))
         var decoding: PenaltyChoice?
         if mayLoop && hash != baseHash {
             // Each row is answered twice, and the loops take about as long again.
             let rows = min(128, max(16, 0.25 * (deadline - began) / (3 * planner.costs.answer)))
-            decoding = try await PenaltyChoice(for: improved, rows: Int(rows), scoring: JobScoring(record.header)) { problem, penalty in
-                penalty == evaluations.penalty ? cache.greedy(of: hash, on: problem) : nil
-            }
+            decoding = try await PenaltyChoice(
+                for: improved, weightsHash: hash, cache: evaluations, rows: Int(rows), scoring: JobScoring(record.header))
         }
         if let note = decoding?.note { open.note(note) }
         // A base model gets the same help against loops, and an earlier result answers as it did.
@@ -292,7 +286,6 @@ final class Improver {
         var test = FinalTest(
             improved: winner, weightsHash: hash, start: start, budget: .time(open.watch, deadline: deadline),
             predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) },
-            validated: decoding?.episodes ?? choice.heldOut,
             overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
         test.certifies = record.request.sure != nil
         if let predictor = choice.winner {
@@ -302,7 +295,7 @@ final class Improver {
             test.givenAlone = improved
             test.undoSelfTeaching = { try await policy.restore(snapshot) }
         }
-        let measured = try await test.run(known: penalty == evaluations.penalty ? cache : EvaluationCache())
+        let measured = try await test.run(known: evaluations)
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         result.frequencyPenalty = penalty.map { Double($0) }
         let computed = PrecisionInForce(of: model.trained.policy)

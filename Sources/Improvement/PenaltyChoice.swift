@@ -13,23 +13,17 @@ struct PenaltyChoice {
 
     /// Nil if plain decoding is as good.
     private(set) var penalty: Float?
-    /// The answers to the rows under the chosen decoding.
-    private(set) var episodes: [Episode]
     /// The figures of the comparison; nil if no response was cut off, so that there was none.
     private(set) var note: String?
 
     /// - Parameter penalized: Answers the rows of `plain` with the candidate.
     init(plain: [Episode], scoring: JobScoring, penalized: () async throws -> [Episode]) async throws {
-        episodes = plain
         let cut = plain.count { $0.stopReason == .length }
         if cut == 0 { return }
         let others = try await penalized()
         let before = scoring.value(of: plain)
         let after = scoring.value(of: others)
-        if after > before {
-            penalty = Self.candidate
-            episodes = others
-        }
+        if after > before { penalty = Self.candidate }
         note =
             "\(cut) of \(counted(plain.count, "held-out response")) reached the token limit; a frequency penalty of \(Self.candidate) "
             + "gives \(scoring.text(of: after)) against \(scoring.text(of: before)), and is \(after > before ? "used" : "not used")"
@@ -38,14 +32,11 @@ struct PenaltyChoice {
 
 extension PenaltyChoice {
     /// Compares a model's answers to so many held-out rows; the caller then sets the chosen penalty.
-    ///
-    /// - Parameter known: The answer to a problem under a penalty, or under none, if a gate has asked for it.
-    init(for answers: GreedyAnswers, rows: Int, scoring: JobScoring, known: (Problem, Float?) -> Episode?) async throws {
+    init(for answers: GreedyAnswers, weightsHash: String, cache: EvaluationCache, rows: Int, scoring: JobScoring) async throws {
         let problems = try answers.problems(.heldOut, atMost: rows)
         func episodes(penalty: Float?) async throws -> [Episode] {
             await answers.policy.setGreedyPenalty(penalty)
-            return problems.compactMap { known($0, penalty) }
-                + (try await answers.episodes(on: problems.filter { known($0, penalty) == nil }))
+            return try await answers.keeping(in: cache, as: weightsHash).episodes(on: problems)
         }
         try await self.init(plain: try await episodes(penalty: nil), scoring: scoring) { try await episodes(penalty: Self.candidate) }
     }

@@ -52,7 +52,6 @@ struct WrittenResponseTests {
         let scoring = JobScoring(Job.Header(name: "rows", kind: .text, columns: JobColumns()))
         let choice = try await PenaltyChoice(plain: [plain], scoring: scoring) { [other] }
         #expect(choice.penalty == (isChosen ? 0.5 : nil))
-        #expect(choice.episodes.map(\.response) == [isChosen ? penalized : plain.response])
     }
 
     @Test("the mark of a malformed response is the last column")

@@ -1,33 +1,58 @@
 import Synchronization
 
-/// A cache of evaluation episodes, so that the same weights never answer a problem twice.
+/// A cache of episodes on held-out problems, so that within one command the same weights never answer one twice.
 ///
-/// Evaluation is deterministic, so a cache changes no result. It belongs to one task, with one temperature and token limit.
+/// Evaluation is deterministic, so a cache changes no result. It belongs to one opened model and one task, which fix all that its keys
+/// leave out: precision, prompt format, stop tokens, token limit, allowed responses and verifier.
 package final class EvaluationCache: Sendable {
-    private struct Key: Hashable {
+    /// The state of the model that answers.
+    package struct ModelState: Sendable, Hashable {
         let weightsHash: String
+        let frequencyPenalty: Float
+
+        package init(weightsHash: String, frequencyPenalty: Float) {
+            self.weightsHash = weightsHash
+            self.frequencyPenalty = frequencyPenalty
+        }
+    }
+
+    private struct Key: Hashable {
+        let state: ModelState
+        /// At 0, the greedy episode is the only sample.
+        let temperature: Float
         let problem: Problem.ID
     }
-    private let entries = Mutex<[Key: (samples: [Episode], greedy: Episode?)]>([:])
+
+    fileprivate typealias Entry = (samples: [Episode], greedy: Episode?)
+
+    private let entries = Mutex<[Key: Entry]>([:])
 
     /// An empty cache.
     package init() {}
 
-    /// The greedy episode of some weights on a problem; nil if they have not answered it.
-    package func greedy(of weightsHash: String, on problem: Problem) -> Episode? {
-        episodes(of: weightsHash, on: problem, samples: 0)?.greedy
+    /// The greedy episode on a problem; nil if the model has not answered it in this state.
+    package func greedy(of state: ModelState, on problem: Problem) -> Episode? {
+        entry(of: state, on: problem, temperature: 0, samples: 1)?.greedy
     }
 
-    fileprivate func episodes(of weightsHash: String, on problem: Problem, samples: Int) -> (samples: [Episode], greedy: Episode?)? {
-        let entry = entries.withLock { $0[Key(weightsHash: weightsHash, problem: problem.id)] }
+    /// Keeps greedy episodes.
+    package func keep(greedy episodes: [Episode], of state: ModelState) {
+        entries.withLock { entries in
+            for episode in episodes { entries[Key(state: state, temperature: 0, problem: episode.problem.id)] = ([episode], episode) }
+        }
+    }
+
+    fileprivate func entry(of state: ModelState, on problem: Problem, temperature: Float, samples: Int) -> Entry? {
+        let entry = entries.withLock { $0[Key(state: state, temperature: temperature, problem: problem.id)] }
         // Sample i has the same random stream however many are drawn.
         return entry.flatMap { $0.samples.count >= samples ? (Array($0.samples.prefix(samples)), $0.greedy) : nil }
     }
 
-    fileprivate func store(_ evaluation: Evaluation, of problems: [Problem]) {
+    fileprivate func keep(_ evaluation: Evaluation, of state: ModelState, on problems: [Problem]) {
+        keep(greedy: evaluation.greedy, of: state)
         entries.withLock { entries in
             for (place, problem) in problems.enumerated() {
-                let key = Key(weightsHash: evaluation.result.weightsHash, problem: problem.id)
+                let key = Key(state: state, temperature: evaluation.result.temperature, problem: problem.id)
                 entries[key] = (evaluation.samples[place], evaluation.greedy.isEmpty ? nil : evaluation.greedy[place])
             }
         }
@@ -39,13 +64,14 @@ extension Evaluator {
     func evaluate(
         _ weights: PolicySnapshot, of policy: any TrainablePolicy, on problems: [Problem], cache: EvaluationCache
     ) async throws -> EvaluationResult {
-        func known(_ problem: Problem) -> (samples: [Episode], greedy: Episode?)? {
-            cache.episodes(of: weights.weightsHash, on: problem, samples: settings.samplesPerProblem)
+        let state = EvaluationCache.ModelState(weightsHash: weights.weightsHash, frequencyPenalty: settings.frequencyPenalty)
+        func known(_ problem: Problem) -> EvaluationCache.Entry? {
+            cache.entry(of: state, on: problem, temperature: settings.temperature, samples: settings.samplesPerProblem)
         }
         let missing = problems.filter { known($0) == nil }
         if !missing.isEmpty {
             try await policy.restore(weights)
-            cache.store(try await evaluate(policy, on: missing, split: .heldOut, weightsHash: weights.weightsHash), of: missing)
+            cache.keep(try await evaluate(policy, on: missing, split: .heldOut, weightsHash: weights.weightsHash), of: state, on: missing)
         }
         let all = problems.compactMap(known)
         return evaluation(

@@ -35,7 +35,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     /// The mix whose weights learn in place of the adapter's factors.
     private let mix: LearnedMix?
     /// The frequency penalty of greedy responses; samples have none, and so stay on-policy.
-    private(set) var greedyPenalty: Float = 0
+    package private(set) var greedyPenalty: Float = 0
     /// The sampler on the model's copy in 8 bits; nil until that is first needed.
     private var quantizedSampler: Sampler?
 
@@ -219,7 +219,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     public nonisolated var endOfTurn: TokenID? { conversation.endOfTurn ?? model.generation.eosTokenIDs.first }
 
     /// The tokens that end a response: those of the model's files, and the end of a turn.
-    var stopTokens: Set<TokenID> {
+    package var stopTokens: Set<TokenID> {
         conversation.endOfTurn.map { model.endOfTextTokens.union([$0]) } ?? model.endOfTextTokens
     }
 
