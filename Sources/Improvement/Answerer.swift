@@ -51,9 +51,10 @@ struct Answerer {
             // A solver's answers cost several responses each.
             let count = opened?.plan.attempts ?? 1 > 1 ? Self.calibrationProblems / 2 : Self.calibrationProblems
             let isGreedy = opened == nil || opened?.plan.solver is AttemptsSolver
-            let heldOut: [Problem] = try isAtEndpoint && isGreedy ? [] : Self.heldOut(of: answers, atMost: count, notify: notify)
+            let heldOut: [Problem] = try isAtEndpoint && isGreedy ? [] : Self.heldOut(of: answers, atMost: count)
             promptEnding = Self.ending(of: heldOut)
             if let opened {
+                Self.announceCalibration(on: heldOut, notify: notify)
                 let meter = PhaseMeter(clock: host.environment.world.clock)
                 let solved = try await Evaluator(family: task.family, levels: [], settings: EvaluationSettings(), meter: meter)
                     .solve(heldOut, as: opened.plan, by: policy).filter { $0.verdict.reward != nil && $0.solution.confidence != nil }
@@ -65,7 +66,7 @@ struct Answerer {
                 if task.family.isScoredAsText { fitted?.expectedScore = ExpectedScore(samples) }
                 calibration = fitted
             } else {
-                calibration = Calibration(of: try await answers.episodes(on: heldOut), in: task.family)
+                calibration = try await Self.calibration(of: run, in: store, by: policy, on: heldOut, of: task, notify: notify)
             }
         } else {
             let card = source.card
@@ -109,12 +110,28 @@ struct Answerer {
         return task
     }
 
-    /// Draws and announces the problems on which confidence is calibrated; a task that ranks responses has none.
-    static func heldOut(of answers: GreedyAnswers, atMost count: Int = calibrationProblems, notify: (String) -> Void) throws -> [Problem] {
-        if answers.family.responseSpace == .ranking { return [] }
-        let problems = try answers.problems(.heldOut, atMost: count)
+    /// Draws the problems on which confidence is calibrated; a task that ranks responses has none.
+    static func heldOut(of answers: GreedyAnswers, atMost count: Int = calibrationProblems) throws -> [Problem] {
+        answers.family.responseSpace == .ranking ? [] : try answers.problems(.heldOut, atMost: count)
+    }
+
+    /// The calibration of the greedy responses of a run's final weights; it is measured unless the store has it.
+    static func calibration(
+        of run: RunOverview, in store: RunStore, by policy: any Policy, on problems: [Problem], of task: OpenedTask,
+        notify: (String) -> Void
+    ) async throws -> Calibration? {
+        let kept = try await KeptCalibration(of: run, in: store, by: policy, on: problems, of: task)
+        if let known = try kept?.read() { return known }
+        announceCalibration(on: problems, notify: notify)
+        let episodes = try await GreedyAnswers(family: task.family, policy: policy).episodes(on: problems)
+        let measured = Calibration(of: episodes, in: task.family)
+        // A missing verdict may be given the next time.
+        if let measured, episodes.allSatisfy({ $0.verdict.reward != nil }) { try kept?.write(measured, notify: notify) }
+        return measured
+    }
+
+    private static func announceCalibration(on problems: [Problem], notify: (String) -> Void) {
         if !problems.isEmpty { notify("Calibrating confidence on \(counted(problems.count, "held-out problem")) of the run's task.") }
-        return problems
     }
 
     /// The line break with which all prompts end; empty if one lacks it.

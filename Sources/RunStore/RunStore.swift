@@ -16,7 +16,7 @@ import SQLiteAccess
 /// - `artifacts/ab/abcdef…`: weights and optimiser states, named by the SHA-256 of their bytes;
 /// - `locks/RUN.run.lock`: held by the process that writes the run, which records there how long it has worked since the last commit. The
 ///   system frees it when that process ends;
-/// - `tasks/RUN/`: the digests of the rows that the run's model knows, and its job file if the rows were recognised;
+/// - `tasks/RUN/`: the digests of the rows that the run's model knows, its job file if the rows were recognised, and its calibration;
 /// - `erased/RUN`: an empty file for each run whose texts were erased.
 ///
 /// Records, episodes and artifacts are checked against their digests whenever they are read.

@@ -4,6 +4,7 @@ import Foundation
 import Improvement
 import Reports
 import RunStore
+import Synchronization
 import TaskLibrary
 import Testing
 
@@ -21,13 +22,17 @@ struct ApplyTests {
     private var environment: RunEnvironment { notes.environment() }
 
     /// Takes one step on a file whose prompts end in a line break.
-    private func train(instruction: String = "Add.") async throws {
-        let file = try scratch.write("sums.jsonl", (0..<100).map { #"{"prompt": "\#($0)+1\n", "answer": "\#($0 + 1)"}"# })
+    private func train(instruction: String = "Add.", verifier: String = "number") async throws {
+        let rows: [String] = (0..<100).map { number in
+            let sum = "\(number + 1)"
+            return #"{"prompt": "\#(number)+1\n", "answer": "\#(sum)", "solution": "\#(sum)"}"#
+        }
+        let file = try scratch.write("sums.jsonl", rows)
         let settings = [
             "generations=1", "gate.enabled=false", "recipe.steps=1", "recipe.sequencesPerStep=4", "retention.tasks=",
             "evaluation.problems=2", "evaluation.sealedProblems=2", "evaluation.samplesPerProblem=1", "instruction=\(instruction)",
         ]
-        let task = TaskRequest(file, verifier: "number", maximumTokens: 3)
+        let task = TaskRequest(file, verifier: verifier, maximumTokens: 3)
         _ = try await RunRequest(recipe: "sft", task: task, settings: settings).run(in: store, environment: environment)
     }
 
@@ -78,6 +83,43 @@ struct ApplyTests {
         let exported = try environment.result(named: scratch.path("m.gguf"))?.knownRows()
         let stored = try environment.with(store).result(named: "last")?.knownRows()
         #expect(exported == stored && stored?.isEmpty == false)
+    }
+
+    private var calibrations: Int { notes.all.withLock { $0.count { $0.hasPrefix("Calibrating confidence") } } }
+
+    @Test("a run is calibrated once, and again only for other responses")
+    func calibratedOnce() async throws {
+        try await train()
+        let first = try await answers(of: "last")
+        #expect(try await answers(of: "last") == first)
+        _ = try await export()
+        #expect(calibrations == 1)
+        var rounded = ApplyRequest(run: "last", file: scratch.path("new.csv"), output: scratch.path("rounded.csv"))
+        rounded.uses8BitWeights = true
+        _ = try await rounded.run(in: store, environment: environment)
+        #expect(calibrations == 2)
+        #expect(try await answers(of: "last") == first)
+        #expect(calibrations == 3)
+    }
+
+    @Test("the verdicts of a user's program are not kept from one command to the next")
+    func calibratedByProgram() async throws {
+        let lines = ["def reward(completions, **_):", "    return [any(c.isdigit() for c in t) for t in completions]"]
+        try await train(verifier: "python:" + (try scratch.write("reward.py", lines)))
+        let first = try await answers(of: "last")
+        #expect(try await answers(of: "last") == first)
+        #expect(calibrations == 2)
+    }
+
+    @Test("a damaged calibration is an error that names the remedy")
+    func damagedCalibration() async throws {
+        try await train()
+        let first = try await answers(of: "last")
+        let file = store.taskFolder(of: try #require(try store.runs().first).id).appendingPathComponent("calibration.json")
+        try Data("{".utf8).write(to: file)
+        #expect(await refusal { _ = try await answers(of: "last") }.contains("is damaged; remove it"))
+        try FileManager.default.removeItem(at: file)
+        #expect(try await answers(of: "last") == first)
     }
 
     @Test("a run whose file is gone answers and is exported, without confidence")

@@ -11,6 +11,9 @@ protocol VersionedFile: Codable {
     static var currentFormat: Int { get }
     /// The highest format that is read; only files that need it have a higher one than `currentFormat`.
     static var highestFormat: Int { get }
+
+    /// The error for a file that cannot be decoded, with the remedy.
+    static func damage(in folder: URL) -> BadInput
 }
 
 /// A folder with files of ours, or a GGUF file with their texts, whose header is parsed once.

@@ -223,12 +223,12 @@ struct Exporter {
         }
         do {
             return try await ProgramHost.with(in: environment) { host -> JobCard in
-                let family = try await Answerer.task(of: run.manifest, in: store, host: host).family
-                let answers = GreedyAnswers(family: family, policy: policy)
-                let heldOut = try Answerer.heldOut(of: answers, notify: environment.notify)
-                let calibration = Calibration(of: try await answers.episodes(on: heldOut), in: family)
+                let task = try await Answerer.task(of: run.manifest, in: store, host: host)
+                let heldOut = try Answerer.heldOut(of: GreedyAnswers(family: task.family, policy: policy))
+                let calibration = try await Answerer.calibration(
+                    of: run, in: store, by: policy, on: heldOut, of: task, notify: environment.notify)
                 var measured = card
-                measured.keep(calibration, promptEnding: Answerer.ending(of: heldOut), space: family.responseSpace)
+                measured.keep(calibration, promptEnding: Answerer.ending(of: heldOut), space: task.family.responseSpace)
                 return measured
             }
         } catch let error where !(error is CancellationError) {
