@@ -227,3 +227,11 @@ void ck_narrow(long n, const float *x, uint16_t *y, long y_step) { chosen->narro
 void ck_widen(long n, const uint16_t *x, float *y) { chosen->widen(n, x, y); }
 
 void ck_round_to_half(long n, const float *x, float *y) { chosen->round_to_half(n, x, y); }
+
+void ck_narrow_to_bytes(long n, const float *x, int8_t *y, long y_step, void *scale) { chosen->narrow_to_bytes(n, x, y, y_step, scale); }
+
+void ck_round_to_bytes(long n, const float *x, float *y) { chosen->round_to_bytes(n, x, y); }
+
+void ck_widen_byte_keys(long panels, long D, const int8_t *x, float *y) { chosen->widen_byte_keys(panels, D, x, y); }
+
+void ck_widen_byte_values(long n, long D, const int8_t *x, float *y) { chosen->widen_byte_values(n, D, x, y); }

@@ -46,6 +46,10 @@ typedef struct {
     void (*narrow)(long, const float *, uint16_t *, long);
     void (*widen)(long, const uint16_t *, float *);
     void (*round_to_half)(long, const float *, float *);
+    void (*narrow_to_bytes)(long, const float *, int8_t *, long, void *);
+    void (*round_to_bytes)(long, const float *, float *);
+    void (*widen_byte_keys)(long, long, const int8_t *, float *);
+    void (*widen_byte_values)(long, long, const int8_t *, float *);
     void (*rotate)(long, long, long, const float *, long, const int32_t *, const float *, const float *, float *, long);
     void (*rotate_backward)(long, long, long, const int32_t *, const float *, const float *, const float *, long, float *, long);
     void (*convolve)(ck_convolution, const long *, long, long, const float *, float *);

@@ -61,6 +61,34 @@ static void check_half_lengths(long n) {
     add_to_digest("ck_round_to_half", y);
 }
 
+// MARK: Keys and values in 8 bits
+
+static void check_bytes(long D) {
+    begin_case("a panel of keys and values of width %ld in 8 bits", D);
+    Matrix x = uniform(CK_PANEL, D, 0, 100), rounded = blank(CK_PANEL, D, 0), again = blank(CK_PANEL, D, 0);
+    Matrix keys = blank(D, CK_PANEL, 0), values = blank(CK_PANEL, D, 0);
+    int8_t *panel = guarded(CK_PANEL * (D + 4)), *rows = guarded(CK_PANEL * (D + 4));
+    FOR(d, D) x.values[d] = 0;
+    FOR(i, CK_PANEL) {
+        ck_round_to_bytes(D, x.values + i * D, rounded.values + i * D);
+        ck_round_to_bytes(D, rounded.values + i * D, again.values + i * D);
+        ck_narrow_to_bytes(D, x.values + i * D, panel + i, CK_PANEL, panel + D * CK_PANEL + 4 * i);
+        ck_narrow_to_bytes(D, x.values + i * D, rows + i * (D + 4), 1, rows + i * (D + 4) + D);
+        float largest = 0;
+        FOR(d, D) largest = fmaxf(largest, fabsf(x.values[i * D + d]));
+        FOR(d, D) EXPECT(fabsf(rounded.values[i * D + d] - x.values[i * D + d]) <= largest / 253);
+    }
+    ck_widen_byte_keys(1, D, panel, keys.values);
+    ck_widen_byte_values(CK_PANEL, D, rows, values.values);
+    expect_same_bits("rounded again", again, rounded);
+    expect_same_bits("values", values, rounded);
+    FOR(i, CK_PANEL) FOR(d, D) EXPECT(bits_of(keys.values[d * CK_PANEL + i]) == bits_of(rounded.values[i * D + d]));
+    add_to_digest("ck_round_to_bytes", rounded);
+    x.values[D - 1] = INFINITY;
+    ck_round_to_bytes(D, x.values, x.values);
+    FOR(d, D) EXPECT(isnan(x.values[d]));
+}
+
 // MARK: Softmax
 
 static double logsumexp(const float *x, long n, double inverse_temperature) {
@@ -193,6 +221,7 @@ void check_numbers(void) {
     check_exp_limits();
     FOR(i, COUNT(lengths)) {
         check_half_lengths(lengths[i]);
+        check_bytes(lengths[i]);
         check_softmax(lengths[i], 1, 0);
         check_softmax(lengths[i], 1.7f, i % 2 ? 200 : -200);
         check_logprobs(lengths[i]);

@@ -13,6 +13,7 @@
 #include "gelu.h"
 #include "window.h"
 #include "half.h"
+#include "bytes.h"
 #include "rotate.h"
 #include "recurrence.h"
 
@@ -26,6 +27,8 @@ const ck_table TABLE = {
     kernel_scale,    kernel_sum_of_squares, kernel_exp, kernel_all_finite, kernel_adamw,
     kernel_layernorm, kernel_layernorm_backward, kernel_gelu, kernel_gelu_backward, kernel_polynomial_gelu,
     kernel_attend_window, kernel_attend_window_backward,
-    kernel_narrow, kernel_widen, kernel_round_to_half, kernel_rotate, kernel_rotate_backward,
+    kernel_narrow, kernel_widen, kernel_round_to_half,
+    kernel_narrow_to_bytes, kernel_round_to_bytes, kernel_widen_byte_keys, kernel_widen_byte_values,
+    kernel_rotate, kernel_rotate_backward,
     kernel_convolve, kernel_convolution_history, kernel_convolve_backward, kernel_delta_rule, kernel_delta_rule_backward,
 };

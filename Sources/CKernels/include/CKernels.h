@@ -218,6 +218,21 @@ void ck_widen(long n, const uint16_t *x, float *y);
 // ck_narrow, then ck_widen; y may be x.
 void ck_round_to_half(long n, const float *x, float *y);
 
+// MARK: Keys and values in 8 bits
+
+// y[i · y_step] = x[i] as a whole multiple of a scale, from -127 to 127. The scale is a float, and need not be aligned. An infinity or
+// NaN makes it NaN.
+void ck_narrow_to_bytes(long n, const float *x, int8_t *y, long y_step, void *scale);
+
+// y[i] = the multiple of the scale that ck_narrow_to_bytes takes for x[i]; y may be x. Rounding it again changes nothing.
+void ck_round_to_bytes(long n, const float *x, float *y);
+
+// Panels of keys, each as bytes [D][32] and then 32 scales, to floats [panels][D][32].
+void ck_widen_byte_keys(long panels, long D, const int8_t *x, float *y);
+
+// n values, each as D bytes and then its scale, to floats [n][D].
+void ck_widen_byte_values(long n, long D, const int8_t *x, float *y);
+
 // MARK: Softmax and logprobs
 
 // log Σ exp(x/temperature) of one row.

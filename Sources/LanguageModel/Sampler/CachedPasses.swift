@@ -84,7 +84,8 @@ struct CachedPasses {
             let layer = transformer.blocks[block].cacheLayer
             tape.store(keys: keys, values: values, at: rows.copies, in: cache, layer: layer)
             return tape.cachedAttention(
-                q: queries, k: keys, v: values, cache: cache, layer: layer, slots: rows.slots, positions: rows.positions, window: window)
+                q: queries, k: keys, v: values, cache: cache, layer: layer, slots: rows.slots, positions: rows.positions,
+                shared: rows.shared, window: window)
         }
         didPass()
         prefixes.count(computed: rows.tokens.count - scoped, isScoped: false)

@@ -166,13 +166,18 @@ struct SamplingShard {
         let distinct = Set(histories).count
         var known = [History: Range<Int>](minimumCapacity: active.count)
         var pass = DecodeRows()
+        var lastRequest: Int?
         for (member, history) in histories.enumerated() {
             let slot = active[member].slot
             if let rows = known[history] {
                 pass.copy(rows, to: slot)
             } else {
                 let draft = active[member].draft(job, among: distinct)
-                known[history] = pass.append(history.token, draft: draft, at: active[member].lastPosition(job), slot: slot)
+                let sharesPrompt = history.request == lastRequest && job.transformer.reusesPositions
+                known[history] = pass.append(
+                    history.token, draft: draft, at: active[member].lastPosition(job), slot: slot,
+                    sharing: sharesPrompt ? job.requests[history.request].prompt.count : 0)
+                lastRequest = history.request
             }
             active[member].passRow = known[history]?.lowerBound
         }

@@ -15,6 +15,7 @@ public final class Transformer: Sendable {
     let finalNorm: Norm
     /// [V, C]: the embedding table again if the head is tied.
     let head: Tensor
+    let cacheFormat: CacheFormat
 
     /// One decoder block's parameters.
     ///
@@ -43,11 +44,16 @@ public final class Transformer: Sendable {
     }
 
     /// A decoder with zero weights, to be initialised or loaded; or one whose weights are frozen once they are loaded.
-    public init(_ architecture: Architecture, frozen: FrozenForm? = nil, precision: Precision = .exact) {
+    public convenience init(_ architecture: Architecture, frozen: FrozenForm? = nil, precision: Precision = .exact) {
+        self.init(architecture, frozen: frozen, precision: precision, cacheFormat: precision == .fastest ? .float16 : .float32)
+    }
+
+    init(_ architecture: Architecture, frozen: FrozenForm?, precision: Precision, cacheFormat: CacheFormat) {
         let a = architecture
         let style = a.checkpointStyle
         precondition(a.heads % a.keyHeads == 0, "\(a.heads) heads do not divide into \(a.keyHeads) key heads")
         self.architecture = a
+        self.cacheFormat = cacheFormat
         parameters = Parameters(Self.specifications(a), frozen: frozen, precision: precision)
         let parameters = parameters
         func vector(_ name: String, _ width: Int) -> Tensor { parameters.tensor(name, shape: [width]) }
@@ -180,11 +186,8 @@ public final class Transformer: Sendable {
         let queries = scaled(tape, placed(tape, queryHeads, gain: block.headGains?.queries, block, positions))
         var keys = placed(tape, qkv.columns(firstKey..<firstKey + a.keyWidth), gain: block.headGains?.keys, block, positions)
         let values = qkv.columns(firstKey + a.keyWidth..<qkv.width)
-        if parameters.precision == .fastest {
-            // A KV cache holds fp16, so every pass attends over these numbers.
-            keys = tape.roundedToHalf(keys)
-            tape.roundToHalf(values)
-        }
+        keys = tape.rounded(keys, to: cacheFormat, headWidth: a.headWidth)
+        tape.round(values, to: cacheFormat, headWidth: a.headWidth)
         let attended = attend(layer, queries, keys, values)
         for tensor in [queries, keys] { tape.forget(tensor) }
         return a.gatesAttention ? tape.multiply(attended, tape.sigmoid(alternate(from: a.headWidth))) : attended
@@ -367,7 +370,7 @@ extension Transformer {
     var cacheLayout: KVCache.Layout {
         let a = architecture
         return KVCache.Layout(
-            layers: a.layers - a.linearBlocks, keyHeads: a.keyHeads, headWidth: a.headWidth, precision: parameters.precision,
+            layers: a.layers - a.linearBlocks, keyHeads: a.keyHeads, headWidth: a.headWidth, format: cacheFormat,
             states: a.linearAttention?.stateLayout(layers: a.linearBlocks))
     }
 }

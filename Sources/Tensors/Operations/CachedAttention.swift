@@ -8,18 +8,21 @@ extension Tape {
     ///
     /// Gives the same result as `attention` for that row, by the same kernel. Workers share rows, key heads, or query heads if these are
     /// too few; sharing the positions of a head would change its sums. Not differentiable.
+    ///
+    /// - Parameter shared: For each row, the first positions in which its slot equals that of the row before; they are read only once.
     package func cachedAttention(
-        q: Tensor, k: Tensor, v: Columns, cache: KVCache, layer: Int, slots: [Int], positions: [Int32], window: Int? = nil
+        q: Tensor, k: Tensor, v: Columns, cache: KVCache, layer: Int, slots: [Int], positions: [Int32], shared: [Int]? = nil,
+        window: Int? = nil
     ) -> Tensor {
         precondition(!isRecording, "cached attention has no backward pass")
         precondition(slots.count == q.rows && positions.count == q.rows, "\(slots.count) slots for \(q.rows) rows")
         precondition(
             zip(slots, positions).allSatisfy { $1 >= 0 && cache.holds(Int($1) + 1, slot: $0) }, "a slot or position is outside the cache")
         let y = make([q.rows, q.width], requiresGradient: false)
-        let (D, keyHeads, isHalf) = (cache.layout.headWidth, cache.layout.keyHeads, cache.layout.isHalf)
+        let (D, keyHeads, widens) = (cache.layout.headWidth, cache.layout.keyHeads, cache.layout.format != .float32)
         let group = q.width / k.width, cores = coreCount, longest = Int(positions.max() ?? 0) + 1, pool = pool
         let hasRuns = zip(slots, slots.dropFirst()).contains(where: ==)
-        if !isHalf && !hasRuns && longest <= window ?? .max && (cores == 1 || slots.count >= 2 * cores) {
+        if !widens && !hasRuns && longest <= window ?? .max && (cores == 1 || slots.count >= 2 * cores) {
             attendByRows(q, k, v, cache: cache, layer: layer, slots: slots, positions: positions, longest: longest, into: y)
             return y
         }
@@ -30,7 +33,7 @@ extension Tape {
             store(keys: k, values: v, at: places, in: cache, layer: layer)
         }
         share(slots.count * keyHeads * parts) { items in
-            let scratch = AttentionScratch(positions: longest, headWidth: D, hasHead: isHalf, pool: pool)
+            let scratch = AttentionScratch(positions: longest, headWidth: D, hasHead: widens, pool: pool)
             let (queries, keys, values) = (StridedRows(q.allColumns), StridedRows(k.allColumns), StridedRows(v))
             let outputs = StridedRows(y.allColumns)
             // The positions that the scratch head holds, which serve all rows of a run.
@@ -44,13 +47,15 @@ extension Tape {
                 // Panels before the window are not read.
                 let skipped = max(0, position + 1 - (window ?? .max)) / KVCache.panel * KVCache.panel
                 let (seen, n) = (whole.dropFirst(skipped), position + 1 - skipped)
-                if isHalf && widened.map({ $0 == (slots[row], keyHead, skipped) }) != true {
+                if widens && widened.map({ $0 == (slots[row], keyHead, skipped) }) != true {
                     let laterRows = slots[(row + 1)...].prefix { $0 == slots[row] }.count
-                    scratch.head.copy(n + laterRows, from: seen)
+                    let follows = skipped == 0 && widened?.keyHead == keyHead && widened?.start == 0
+                    let held = follows ? (shared?[row] ?? 0) / KVCache.panel * KVCache.panel : 0
+                    scratch.head.dropFirst(held).copy(n + laterRows - held, from: seen.dropFirst(held))
                     widened = (slots[row], keyHead, skipped)
                 }
                 scratch.attend(
-                    queries.starting(row: row, column: column, stride: D), rows: members, over: isHalf ? scratch.head : seen, n: n, step: 0,
+                    queries.starting(row: row, column: column, stride: D), rows: members, over: widens ? scratch.head : seen, n: n, step: 0,
                     window: window, into: outputs.starting(row: row, column: column, stride: D))
             }
             withExtendedLifetime(scratch) {}

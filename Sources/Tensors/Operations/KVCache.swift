@@ -12,17 +12,16 @@ package final class KVCache: Sendable {
         let layers: Int
         let keyHeads: Int
         let headWidth: Int
-        /// Whether the numbers are fp16, not fp32.
-        let isHalf: Bool
+        let format: CacheFormat
         /// The states of recurrent layers, which `layers` does not count; nil if there are none.
         let states: Recurrence.Layout?
 
-        /// The layout of a model's keys and values at a precision.
-        package init(layers: Int, keyHeads: Int, headWidth: Int, precision: Precision, states: Recurrence.Layout? = nil) {
+        /// The layout of a model's keys and values.
+        package init(layers: Int, keyHeads: Int, headWidth: Int, format: CacheFormat, states: Recurrence.Layout? = nil) {
             self.layers = layers
             self.keyHeads = keyHeads
             self.headWidth = headWidth
-            isHalf = precision == .fastest
+            self.format = format
             self.states = states
         }
 
@@ -36,7 +35,7 @@ package final class KVCache: Sendable {
         var stateFloats: Int { states.map { $0.layers * $0.floatsOfLayer } ?? 0 }
 
         /// The bytes of one head's keys, or of its values.
-        func bytes(ofHead capacity: Int) -> Int { KVCache.paneled(capacity) * headWidth * (isHalf ? 2 : 4) }
+        func bytes(ofHead capacity: Int) -> Int { KVCache.paneled(capacity) * format.bytes(ofWidth: headWidth) }
     }
 
     /// Rows of a pass, as the positions of a slot from `start` on.
@@ -94,7 +93,7 @@ package final class KVCache: Sendable {
         let offset = index(ofHead: head, layer: layer, slot: slot) * layout.bytes(ofHead: capacity)
         let keys = unsafe UnsafeMutableRawPointer(storage.base) + offset
         let values = unsafe keys + slots * layout.bytes(ofKeys: capacity)
-        return unsafe KVHead(keys: keys, values: values, width: layout.headWidth, isHalf: layout.isHalf)
+        return unsafe KVHead(keys: keys, values: values, width: layout.headWidth, format: layout.format)
     }
 
     /// The matrices of a slot in a recurrent layer, which begin its state.

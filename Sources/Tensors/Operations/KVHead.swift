@@ -7,42 +7,52 @@ import CKernels
     let keys: UnsafeMutableRawPointer
     let values: UnsafeMutableRawPointer
     let width: Int
-    /// Whether the numbers are fp16, not fp32.
-    let isHalf: Bool
+    let format: CacheFormat
 
-    private var bytesOfPosition: Int { width * (isHalf ? 2 : 4) }
+    private var bytesOfPosition: Int { format.bytes(ofWidth: width) }
 
     /// The head without its first positions, whole panels of them.
     func dropFirst(_ count: Int) -> KVHead {
-        unsafe KVHead(keys: keys + count * bytesOfPosition, values: values + count * bytesOfPosition, width: width, isHalf: isHalf)
+        unsafe KVHead(keys: keys + count * bytesOfPosition, values: values + count * bytesOfPosition, width: width, format: format)
     }
 
     /// Writes one head of some rows of keys and values as the positions from `start` on.
     func store(_ rows: Range<Int>, of k: StridedRows, _ v: StridedRows, head: Int, at start: Int) {
         let column = head * width, panel = KVCache.panel
-        guard isHalf else {
+        switch format {
+        case .float32:
             unsafe ck_store_keys(rows.count, width, k[rows.lowerBound, column], k.stride, keys.floats, start)
             for (row, position) in zip(rows, start...) {
                 unsafe (values.floats + position * width).update(from: v[row, column], count: width)
             }
-            return
-        }
-        for (row, position) in zip(rows, start...) {
-            unsafe ck_narrow(width, k[row, column], keys.halves + position / panel * panel * width + position % panel, panel)
-            unsafe ck_narrow(width, v[row, column], values.halves + position * width, 1)
+        case .float16:
+            for (row, position) in zip(rows, start...) {
+                unsafe ck_narrow(width, k[row, column], keys.halves + position / panel * panel * width + position % panel, panel)
+                unsafe ck_narrow(width, v[row, column], values.halves + position * width, 1)
+            }
+        case .int8:
+            for (row, position) in zip(rows, start...) {
+                let first = unsafe keys + position / panel * panel * bytesOfPosition, value = unsafe values + position * bytesOfPosition
+                let scale = unsafe (first + panel * width).floats + position % panel
+                unsafe ck_narrow_to_bytes(width, k[row, column], first.bytes + position % panel, panel, scale)
+                unsafe ck_narrow_to_bytes(width, v[row, column], value.bytes, 1, value + width)
+            }
         }
     }
 
-    /// Copies the first positions of a head of the same number type, or widens those of an fp16 one.
+    /// Copies the first positions of a head of the same number type, or widens them into an fp32 head.
     ///
     /// The last panel of keys is copied whole. Its tail may hold any bits: attention scores it, but masks these scores.
     func copy(_ count: Int, from source: KVHead) {
         let paneled = KVCache.paneled(count)
-        if source.isHalf == isHalf {
+        precondition(format == source.format || format == .float32, "a head is only converted to fp32")
+        if source.format == format {
             unsafe keys.copyMemory(from: source.keys, byteCount: paneled * bytesOfPosition)
             unsafe values.copyMemory(from: source.values, byteCount: count * bytesOfPosition)
+        } else if source.format == .int8 {
+            unsafe ck_widen_byte_keys(paneled / KVCache.panel, width, source.keys.bytes, keys.floats)
+            unsafe ck_widen_byte_values(count, width, source.values.bytes, values.floats)
         } else {
-            precondition(source.isHalf, "only fp16 is converted")
             unsafe ck_widen(paneled * width, source.keys.halves, keys.floats)
             unsafe ck_widen(count * width, source.values.halves, values.floats)
         }
@@ -62,7 +72,7 @@ struct AttentionScratch {
         storage = pool.storage(2 * size + ck_attend_scratch(positions))
     }
 
-    var head: KVHead { unsafe KVHead(keys: storage.base, values: storage.base + size, width: width, isHalf: false) }
+    var head: KVHead { unsafe KVHead(keys: storage.base, values: storage.base + size, width: width, format: .float32) }
 
     var scores: UnsafeMutablePointer<Float> { unsafe storage.base + 2 * size }
 
@@ -98,4 +108,5 @@ extension StridedRows {
 extension UnsafeMutableRawPointer {
     var floats: UnsafeMutablePointer<Float> { unsafe assumingMemoryBound(to: Float.self) }
     fileprivate var halves: UnsafeMutablePointer<UInt16> { unsafe assumingMemoryBound(to: UInt16.self) }
+    fileprivate var bytes: UnsafeMutablePointer<Int8> { unsafe assumingMemoryBound(to: Int8.self) }
 }

@@ -24,6 +24,13 @@ struct PrecisionAgreementTests {
         Self.expectAgreement(try ToyTransformer.frozen(.llama3, precision: .fastest, form: form, width: 264))
     }
 
+    @Test("with keys and values in 8 bits, too", .enabled(if: MatrixProduct.usesKernels), arguments: ToyFamily.allCases)
+    func agreementInBytes(family: ToyFamily) throws {
+        let halves = try ToyTransformer.frozen(family, precision: .fastest), bytes = halves.quantized()
+        #expect(halves.cacheFormat == .float16 && bytes.cacheFormat == .int8)
+        Self.expectAgreement(bytes)
+    }
+
     private static func expectAgreement(_ transformer: Transformer) {
         let adapter = ToyAdapter.make(transformer)
         func sampled(_ requests: [ContinuationRequest], cores: Int) -> [[SampledSequence]] {
@@ -36,7 +43,7 @@ struct PrecisionAgreementTests {
         }
         for cores in [1, 2, 32] {
             #expect(sampled(Self.requests, cores: cores) == samples)
-            #expect(sampled([ContinuationRequest(prompt: Self.requests[0].prompt, keys: [1])], cores: cores) == [[samples[0][0]]])
+            #expect(sampled([ContinuationRequest(prompt: Self.requests[0].prompt, keys: [2])], cores: cores) == [[samples[0][1]]])
             #expect(Self.scores(of: sequences, by: transformer, adapter: adapter, cores: cores).isIdentical(to: expected))
             let trainer = Trainer(transformer, adapter: adapter, cores: Cores(cores))
             #expect(trainer.accumulateApart(sequences) { $1 }.isIdentical(to: expected))
@@ -77,7 +84,7 @@ struct PrecisionAgreementTests {
     func straightThrough() {
         let tape = Tape(recording: true), x = Tensor([1.0001, -0.1, 7e4, 3], shape: [2, 2], requiresGradient: true)
         let unrotated = tape.rotate(x.allColumns, positions: [0, 1], table: RotaryTable(withoutRotation: 2, headWidth: 2))
-        let rounded = tape.roundedToHalf(unrotated)
+        let rounded = tape.rounded(unrotated, to: .float16, headWidth: 2)
         tape.forget(rounded)
         #expect(rounded.values == [1, -0.0999755859375, 65504, 3])
         tape.backward(from: rounded, seed: [0.1, 2, 3, 4])
