@@ -77,4 +77,5 @@ typedef struct {
 
 // A rounded row is a record for each chunk of k: its numbers, then a scale and a sum for each of up to four stretches.
 enum { CHUNK = 256, RECORD_TAIL = 32 };
-static inline long record_size(int type) { return CHUNK * (type == CK_DOT_INT8 ? 1 : 2) + RECORD_TAIL; }
+static inline int is_bytes(int type) { return type == CK_DOT_INT8 || type == CK_DOT_COARSE_INT8; }
+static inline long record_size(int type) { return CHUNK * (is_bytes(type) ? 1 : 2) + RECORD_TAIL; }

@@ -27,6 +27,7 @@ static const long shapes[][3] = {
 };
 
 static long panel_count(long rows) { return (rows + CK_PANEL - 1) / CK_PANEL; }
+static bool rounds_to_bytes(const Product *p) { return p->type == CK_DOT_INT8 || p->type == CK_DOT_COARSE_INT8; }
 static long smaller(long a, long b) { return a < b ? a : b; }
 static float weight(const Product *p, long output, long k) { return p->back ? AT(p->W, k, output) : AT(p->W, output, k); }
 
@@ -43,12 +44,15 @@ static void freeze(Product *p) {
     long N = p->W.rows, K = p->W.columns, size = ck_panel_size(p->form, K), cut = N / 3;
     Matrix W = p->W, held = blank(N, K, 2);
     p->panels = zeroed(panel_count(N) * size);
-    ck_freeze(p->form, cut, N - cut, K, &AT(W, cut, 0), W.stride, p->panels);
-    ck_freeze(p->form, 0, cut, K, W.values, W.stride, p->panels);
+    bool is_coarse = p->type == CK_DOT_COARSE_INT8;
+    long span = is_coarse ? 256 : CK_SCALED;
+    int form = is_coarse ? CK_COARSE_INT8 : p->form;
+    ck_freeze(form, cut, N - cut, K, &AT(W, cut, 0), W.stride, p->panels);
+    ck_freeze(form, 0, cut, K, W.values, W.stride, p->panels);
     ck_thaw(p->form, 0, N / 2, K, p->panels, held.values, held.stride);
     ck_thaw(p->form, N / 2, N - N / 2, K, p->panels, &AT(held, N / 2, 0), held.stride);
-    FOR(n, N) for (long k0 = 0; k0 < K; k0 += CK_SCALED) {
-        long count = smaller(CK_SCALED, K - k0);
+    FOR(n, N) for (long k0 = 0; k0 < K; k0 += span) {
+        long count = smaller(span, K - k0);
         double tolerance = p->form == CK_INT8 ? 0.5001 * largest_of(&AT(W, n, k0), count) / 127 : 0;
         for (long k = k0; k < k0 + count; k++)
             expect_near("held", n, k, AT(held, n, k), p->form == CK_BFLOAT16 ? nearest_bfloat16(AT(W, n, k)) : AT(W, n, k), tolerance);
@@ -126,7 +130,7 @@ static Matrix multiply(const Product *p, Matrix A, const float *addend) {
 
 // For each number of a row of A, the distance between the integers that it may be rounded to.
 static void rounding_steps(const Product *p, const float *a, long K, double *steps) {
-    long length = p->type == CK_DOT_INT16 ? 256 : CK_SCALED;
+    long length = p->type == CK_DOT_INT16 || p->type == CK_DOT_COARSE_INT8 ? 256 : CK_SCALED;
     for (long k0 = 0; k0 < K; k0 += length) {
         long end = smaller(K, k0 + length);
         double most = 0, sum = 0;
@@ -134,7 +138,7 @@ static void rounding_steps(const Product *p, const float *a, long K, double *ste
             double size = fabs(a[k]) * (p->back ? p->largest[k] : 1);
             most = fmax(most, size), sum += size;
         }
-        double step = p->kind == ROUNDED ? most / 32767 : p->type == CK_DOT_INT8 ? 2 * most / 127 : fmax(most / 32767, sum / 261000);
+        double step = p->kind == ROUNDED ? most / 32767 : rounds_to_bytes(p) ? 2 * most / 127 : fmax(most / 32767, sum / 261000);
         for (long k = k0; k < end; k++) steps[k] = !p->back ? step : p->largest[k] > 0 ? step / p->largest[k] : 0;
     }
 }
@@ -143,7 +147,7 @@ static void rounding_steps(const Product *p, const float *a, long K, double *ste
 // six standard deviations of that, which one lost term exceeds.
 static void expect_product(const Product *p, Pattern pattern, Matrix A, Matrix C, const float *addend) {
     long K = A.columns;
-    bool is_integer = p->kind == ROUNDED || p->type == CK_DOT_INT16 || p->type == CK_DOT_INT8;
+    bool is_integer = p->kind == ROUNDED || p->type == CK_DOT_INT16 || rounds_to_bytes(p);
     Product exact = *p;
     if (p->type == CK_DOT_BFLOAT16) {
         A = copy_of(A), exact.W = copy_of(p->W);
@@ -216,12 +220,14 @@ static const char *digest_name(const Product *p) {
     return 0;
 #endif
     if (p->kind == ROUNDED) return "ck_rounded_gemm";
+    if (p->type == CK_DOT_COARSE_INT8) return "ck_dot_gemm/coarse";
     return p->type == CK_DOT_INT8 ? "ck_dot_gemm/int8" : p->type == CK_DOT_INT16 ? "ck_dot_gemm/int16" : 0;
 }
 
 static void check_product(Product p, Pattern pattern, long M, long outputs, long length, bool adds) {
-    begin_case("%s%s of %s, %ld rows, %ld outputs, sums of %ld%s%s", kind_names[p.kind], p.back ? " (back)" : "", form_names[p.form], M,
-               outputs, length, adds ? ", with an addend" : "", pattern == EXTREME ? ", extreme inputs" : "");
+    begin_case("%s%s of %s, %ld rows, %ld outputs, sums of %ld%s%s", kind_names[p.kind], p.back ? " (back)" : "",
+               p.type == CK_DOT_COARSE_INT8 ? "coarse int8" : form_names[p.form], M, outputs, length, adds ? ", with an addend" : "",
+               pattern == EXTREME ? ", extreme inputs" : "");
     Matrix A = uniform(M, length, M % 2, 1), addend = adds ? uniform(M, outputs, RESULT_GAP, 1) : (Matrix){0};
     p.W = p.back ? uniform(length, outputs, 1, 1) : uniform(outputs, length, 1, 1);
     fill_inputs(pattern, A, p.W);
@@ -243,6 +249,16 @@ static void check_empty_sums(void) {
     expect_same_bits("the addend", C, addend);
 }
 
+static void check_shapes(Product product) {
+    FOR(s, COUNT(shapes)) {
+        bool adds = (s + product.form + product.back) % 2;
+        check_product(product, RANDOM, shapes[s][0], shapes[s][1], shapes[s][2], adds);
+        // Few rows have paths of their own.
+        if (shapes[s][0] <= 4) check_product(product, RANDOM, shapes[s][0], shapes[s][1], shapes[s][2], !adds);
+    }
+    check_product(product, EXTREME, 14, 3, 300, false);
+}
+
 void check_products(void) {
     check_ties();
     check_empty_sums();
@@ -253,12 +269,7 @@ void check_products(void) {
                 if (kind == PACKED && form != CK_FLOAT32) continue;
                 if (kind == ROUNDED && (form != CK_INT8 || back || !ck_rounded_size(1, 1))) continue;
                 if (kind == DOT && product.type == CK_DOT_NONE) continue;
-                FOR(s, COUNT(shapes)) {
-                    bool adds = (s + form + back) % 2;
-                    check_product(product, RANDOM, shapes[s][0], shapes[s][1], shapes[s][2], adds);
-                    // Few rows have paths of their own.
-                    if (shapes[s][0] <= 4) check_product(product, RANDOM, shapes[s][0], shapes[s][1], shapes[s][2], !adds);
-                }
-                check_product(product, EXTREME, 14, 3, 300, false);
+                check_shapes(product);
+                if (product.type == CK_DOT_INT8) check_shapes((Product){DOT, CK_INT8, .type = CK_DOT_COARSE_INT8});
             }
 }

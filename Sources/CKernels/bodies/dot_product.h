@@ -49,7 +49,7 @@ INLINE void dot_tile(int type, int form, int rows, const dot_operands *o) {
             const char *weights = (const char *)o->weights + s * stretch * step_size + 4 * half;
             lanes c[TILE_ROWS][CK_PANEL / LANES];
             UNROLLED for (int i = 0; i < rows; i++) {
-                int32_t offset = type == CK_DOT_INT8 && BYTE_OFFSET > 0 ? *(const int32_t *)(tails + i * size + RECORD_TAIL / 2) : 0;
+                int32_t offset = is_bytes(type) && BYTE_OFFSET > 0 ? *(const int32_t *)(tails + i * size + RECORD_TAIL / 2) : 0;
                 UNROLLED for (int j = 0; j < vectors; j++) c[i][j] = offset + (lanes){0};
                 if (o->from) __builtin_prefetch(o->from + i * o->from_stride + half);
                 __builtin_prefetch(o->to + i * o->to_stride + half, 1);
@@ -96,12 +96,16 @@ INLINE void dot_tile(int type, int form, int rows, const dot_operands *o) {
     }                                                                                                                          \
     static void quads_##ROWS(const dot_operands *o) {                                                                          \
         if (ROWS <= BYTE_ROWS) dot_tile(CK_DOT_INT8, STRIP, ROWS, o);                                                          \
+    }                                                                                                                          \
+    static void coarse_##ROWS(const dot_operands *o) {                                                                         \
+        if (ROWS <= BYTE_ROWS) dot_tile(CK_DOT_COARSE_INT8, STRIP, ROWS, o);                                                   \
     }
 DOT_TILES(1) DOT_TILES(2) DOT_TILES(3) DOT_TILES(4) DOT_TILES(5) DOT_TILES(6)
 DOT_TILES(7) DOT_TILES(8) DOT_TILES(9) DOT_TILES(10) DOT_TILES(11) DOT_TILES(12)
-static void (*const dot_tiles[2][CK_DOT_ROWS])(const dot_operands *) = {
+static void (*const dot_tiles[3][CK_DOT_ROWS])(const dot_operands *) = {
     {pairs_1, pairs_2, pairs_3, pairs_4, pairs_5, pairs_6, pairs_7, pairs_8, pairs_9, pairs_10, pairs_11, pairs_12},
     {quads_1, quads_2, quads_3, quads_4, quads_5, quads_6, quads_7, quads_8, quads_9, quads_10, quads_11, quads_12},
+    {coarse_1, coarse_2, coarse_3, coarse_4, coarse_5, coarse_6, coarse_7, coarse_8, coarse_9, coarse_10, coarse_11, coarse_12},
 };
 
 static void few_rows_tile(int form, long rows, const dot_operands *o) {
@@ -135,7 +139,8 @@ static void add_chunk(const dot_block *b, long chunk, int form, const void *weig
     const float *from = is_first && !b->addend ? 0 : reads_addend ? b->addend : b->sums;
     float *to = writes_result ? b->C : b->sums;
     dot_operands o = {0, weights, steps, scales, 0, 0, reads_addend ? b->ldc : CK_PANEL, writes_result ? b->ldc : CK_PANEL, 0, 0};
-    long most = form != STRIP ? FEW_ROWS : b->type == CK_DOT_INT8 ? BYTE_ROWS : TILE_ROWS, fetched = 0;
+    long most = form != STRIP ? FEW_ROWS : is_bytes(b->type) ? BYTE_ROWS : TILE_ROWS, fetched = 0;
+    int kind = b->type == CK_DOT_COARSE_INT8 ? 2 : b->type == CK_DOT_INT8;
     for (long i = 0; i < b->rows; i += most) {
         o.records = b->rounded + record_place(b->type, b->length, b->first_row + i, chunk);
         o.from = from ? from + i * o.from_stride : 0;
@@ -145,7 +150,7 @@ static void add_chunk(const dot_block *b, long chunk, int form, const void *weig
         fetched += o.step * (CK_PANEL / TILE_COLUMNS) * steps / STEPS_AT_ONCE;
         if (pieces && fetched >= bytes) pieces--, next += distance, fetched = 0;
         if (form != STRIP) few_rows_tile(form, b->rows - i, &o);
-        else dot_tiles[b->type == CK_DOT_INT8][(b->rows - i < most ? b->rows - i : most) - 1](&o);
+        else dot_tiles[kind][(b->rows - i < most ? b->rows - i : most) - 1](&o);
     }
     if (is_last && !is_whole) store_sums(b->rows, b->columns, b->sums, b->C, b->ldc, 0);
 }
@@ -163,14 +168,14 @@ static void kernel_dot_gemm(int type, int form, long M, long N, long K, const vo
                                addend ? addend + i * ldc + j : 0, ldc, sums};
             for (long k = 0; k < K; k += CHUNK) {
                 long count = K - k < CHUNK ? K - k : CHUNK;
-                int is_held = form == CK_INT8 ? rows <= 2 * FEW_ROWS
-                                              : form == CK_BFLOAT16 && rows <= FEW_ROWS && count % (2 * STEPS_AT_ONCE) == 0;
+                int is_held = type == CK_DOT_INT8 ? rows <= 2 * FEW_ROWS
+                                                  : form == CK_BFLOAT16 && rows <= FEW_ROWS && count % (2 * STEPS_AT_ONCE) == 0;
                 if (!is_held) {
                     if (form == CK_INT8) fill_strip(CK_INT8, panel, K, k, count, largest + j, strip);
                     else if (form == CK_FLOAT32) fill_strip(CK_FLOAT32, panel, K, k, count, largest + j, strip);
                     else fill_strip(CK_BFLOAT16, panel, K, k, count, largest + j, strip);
                 }
-                const float *scales = type == CK_DOT_INT8 ? int8_scales(panel, K) + k / CK_SCALED * CK_PANEL : largest + j;
+                const float *scales = is_bytes(type) ? int8_scales(panel, K) + k / CK_SCALED * CK_PANEL : largest + j;
                 // The next strip follows in memory, also from one panel to the next.
                 add_chunk(&block, k / CHUNK, is_held ? form : STRIP, is_held ? (const void *)(panel + k * row_size) : strip,
                           steps_of(form, count), scales, panel + (k + count) * row_size, 1, CHUNK * row_size, 0);

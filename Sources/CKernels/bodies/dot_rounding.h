@@ -51,26 +51,38 @@ INLINE void round_to_16_bits(const float *a, long count, const float *largest, c
     *(float *)(record + 2 * CHUNK) = scale * (1.0f / WEIGHT_LIMIT);
 }
 
-INLINE void round_to_8_bits(const float *a, long count, char *record) {
+// Each `span` numbers share a scale: CK_SCALED or CHUNK.
+INLINE void round_to_8_bits(const float *a, long count, long span, char *record) {
     float *scales = (float *)(record + CHUNK);
     int32_t *offsets = (int32_t *)scales + CHUNK / CK_SCALED;
-    for (long s = 0; s < stretches_of(count); s++) {
-        v16 x[CK_SCALED / 16], most = {0}, nothing = {0}, sum = {0};
-        UNROLLED for (int j = 0; j < CK_SCALED / 16; j++) {
-            x[j] = padded_load(a, s * CK_SCALED + 16 * j, count);
-            v16 size = v16_absolute(x[j]);
-            most = v16_larger(size + __builtin_shufflevector(size, size, 1, 0, 3, 2, 5, 4, 7, 6, 9, 8, 11, 10, 13, 12, 15, 14), most);
-            nothing += x[j] * 0;
+    long filled = stretches_of(count) * CK_SCALED, length = span == CK_SCALED ? span : filled;
+    float padded[CHUNK];
+    if (count < filled) {
+        for (long k = 0; k < filled; k += 16) v16_store(padded + k, padded_load(a, k, count));
+        a = padded;
+    }
+    // All scales come first, so that no stretch waits for its own.
+    for (long s = 0; s * span < count; s++) {
+        // Magnitudes have the order of their bits, in which infinity and NaN are the largest.
+        i16 most = {0};
+        for (long k = 0; k < length; k += 16) {
+            v16 size = v16_absolute(v16_load(a + s * span + k));
+            size += __builtin_shufflevector(size, size, 1, 0, 3, 2, 5, 4, 7, 6, 9, 8, 11, 10, 13, 12, 15, 14);
+            most = __builtin_elementwise_max((i16)size, most);
         }
-        scales[s] = v16_sum(nothing + most * 0) == 0 ? v16_largest(most) * (1.0f / 127) : NAN;
+        float largest = __builtin_bit_cast(float, __builtin_reduce_max(most));
+        scales[s] = largest < INFINITY ? largest * (1.0f / 127) : NAN;
+    }
+    for (long s = 0; s * span < count; s++) {
         v16 inverse = v16_splat(scales[s] > NEGLIGIBLE ? 1 / scales[s] : 0);
-        UNROLLED for (int j = 0; j < CK_SCALED / 16; j++) {
-            b16 bytes = __builtin_convertvector(whole(x[j], inverse), b16);
-            *(b16 *)(record + s * CK_SCALED + 16 * j) = bytes;
-            sum += __builtin_convertvector(bytes, v16);
+        u16 sum = {0};
+        for (long k = 0; k < length; k += 16) {
+            u16 numbers = whole(v16_load(a + s * span + k), inverse);
+            *(b16 *)(record + s * span + k) = __builtin_convertvector(numbers, b16);
+            sum += numbers;
         }
         // The stretch's sums begin here, which takes the offset of W's bytes out again.
-        offsets[s] = -BYTE_OFFSET * (int32_t)v16_sum(sum);
+        offsets[s] = -BYTE_OFFSET * (int16_t)__builtin_reduce_add(sum);
     }
 }
 
@@ -84,7 +96,8 @@ static void kernel_dot_round(int type, long M, long K, const float *A, long lda,
         for (long k = 0; k < K; k += CHUNK) {
             char *record = (char *)rounded + record_place(type, K, i, k / CHUNK);
             long count = K - k < CHUNK ? K - k : CHUNK;
-            if (type == CK_DOT_INT8) round_to_8_bits(A + i * lda + k, count, record);
+            if (type == CK_DOT_INT8) round_to_8_bits(A + i * lda + k, count, CK_SCALED, record);
+            else if (type == CK_DOT_COARSE_INT8) round_to_8_bits(A + i * lda + k, count, CHUNK, record);
             else round_to_16_bits(A + i * lda + k, count, largest ? largest + k : 0, record);
         }
 }

@@ -5,6 +5,8 @@
 enum { STRIP_ROWS = 128 };
 
 static void kernel_freeze(int form, long start, long rows, long K, const float *W, long ldw, void *panels) {
+    long span = form == CK_COARSE_INT8 ? CHUNK : CK_SCALED;
+    if (form == CK_COARSE_INT8) form = CK_INT8;
     for (long r = 0; r < rows; r++) {
         char *panel = (char *)panels + (start + r) / CK_PANEL * ck_panel_size(form, K);
         long c = (start + r) % CK_PANEL;
@@ -20,12 +22,12 @@ static void kernel_freeze(int form, long start, long rows, long K, const float *
             }
         } else {
             float *scales = int8_scales(panel, K);
-            for (long k0 = 0; k0 < K; k0 += CK_SCALED) {
-                long k1 = k0 + CK_SCALED < K ? k0 + CK_SCALED : K;
+            for (long k0 = 0; k0 < K; k0 += span) {
+                long k1 = k0 + span < K ? k0 + span : K;
                 float most = 0;
                 for (long k = k0; k < k1; k++) most = fabsf(w[k]) > most ? fabsf(w[k]) : most;
                 float scale = most / 127, inverse = most > 0 ? 127 / most : 0;
-                scales[k0 / CK_SCALED * CK_PANEL + c] = scale;
+                for (long k = k0; k < k1; k += CK_SCALED) scales[k / CK_SCALED * CK_PANEL + c] = scale;
                 for (long k = k0; k < k1; k++) ((int8_t *)panel)[int8_place(k, c)] = (int8_t)lrintf(w[k] * inverse);
             }
         }

@@ -9,16 +9,17 @@ static void kernel_pack(const float *B, long ldb, long K, long N, int transposed
         float *panel = packed + j * K;
         if (columns < CK_PANEL) memset(panel, 0, (size_t)(K * CK_PANEL) * sizeof(float));
         if (transposed) {
-            long whole_k = K / SQUARE * SQUARE, whole_c = columns / SQUARE * SQUARE;
+            long whole_k = K / SQUARE * SQUARE;
             for (long k0 = 0; k0 < whole_k; k0 += SQUARE)
-                for (long c0 = 0; c0 < whole_c; c0 += SQUARE) {
+                for (long c0 = 0; c0 < columns; c0 += SQUARE) {
                     row x[SQUARE];
-                    UNROLLED for (int c = 0; c < SQUARE; c++) x[c] = *(const row *)(B + (j + c0 + c) * ldb + k0);
+                    UNROLLED for (int c = 0; c < SQUARE; c++)
+                        x[c] = c0 + c < columns ? *(const row *)(B + (j + c0 + c) * ldb + k0) : (row){0};
                     transpose(x);
                     UNROLLED for (int k = 0; k < SQUARE; k++) *(row *)(panel + (k0 + k) * CK_PANEL + c0) = x[k];
                 }
             for (long c = 0; c < columns; c++)
-                for (long k = c < whole_c ? whole_k : 0; k < K; k++) panel[k * CK_PANEL + c] = B[(j + c) * ldb + k];
+                for (long k = whole_k; k < K; k++) panel[k * CK_PANEL + c] = B[(j + c) * ldb + k];
         } else {
             for (long k = 0; k < K; k++) memcpy(panel + k * CK_PANEL, B + k * ldb + j, (size_t)columns * sizeof(float));
         }

@@ -37,6 +37,9 @@ enum { CK_FLOAT32, CK_BFLOAT16, CK_INT8 };
 // Numbers of a row that share a scale if they are held as bytes.
 #define CK_SCALED 64
 
+// A form for ck_freeze alone: it writes CK_INT8 in which each 256 numbers of a row have the same scale.
+enum { CK_COARSE_INT8 = CK_INT8 + 1 };
+
 // Rows of A that go through a product together; each such block reads the weights once.
 #define CK_BLOCK_ROWS 264
 
@@ -71,6 +74,9 @@ void ck_rounded_gemm(long M, long N, long K, const void *rounded, const void *pa
 // The type to which both factors are rounded, a strip of W at a time. Sums are fp32, or exact int32 over a stretch of 256 (64 for bytes).
 // The integer types give the same bits with all instruction sets.
 enum { CK_DOT_NONE, CK_DOT_BFLOAT16, CK_DOT_INT16, CK_DOT_INT8 };
+
+// May take the place of CK_DOT_INT8 if W was frozen as CK_COARSE_INT8. It is faster for many rows, since it scales a quarter as many sums.
+enum { CK_DOT_COARSE_INT8 = CK_DOT_INT8 + 1 };
 
 // The fastest type on this machine for A · Wᵀ, or for Y · W if `back` is set; CK_DOT_NONE if no type is faster than fp32.
 // The functions below take no other type for this form and direction.
