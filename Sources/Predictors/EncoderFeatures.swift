@@ -28,7 +28,11 @@ struct EncoderFeatures: Sendable {
     let input: TaskHead.Input
     /// The most tokens of a long text that are read, in windows; nil to read only the first window.
     var mostTokens: Int? = Self.mostAnsweredTokens
+    /// The memory of activations, which is kept between calls, since fresh pages take a fifth of the time in 8 bits.
+    private let pools = PoolStack()
 
+    /// The most floats that `pools` keep for each core.
+    private static let keptFloats = 1 << 22
     /// The limits of a row in an answer and in fine-tuning, which bound the memory.
     static let mostAnsweredTokens = 16_384, mostTrainedTokens = 2_048
 
@@ -81,7 +85,7 @@ struct EncoderFeatures: Sendable {
     func values(of rows: [Tokens], under head: TaskHead? = nil, cores: Cores) throws -> [Float] {
         let rows = rows.flatMap(\.windows)
         let shards = Self.shards(of: rows, tokens: 256)
-        let pools = PoolStack()
+        defer { if pools.held > Self.keptFloats * cores.count { pools.drain() } }
         var values: [Float] = []
         for first in stride(from: 0, to: shards.count, by: 8 * cores.count) {
             try Task.checkCancellation()

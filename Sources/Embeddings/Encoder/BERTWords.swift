@@ -13,6 +13,8 @@ struct BERTWords: Sendable {
         0x4E00...0x9FFF, 0x3400...0x4DBF, 0x20000...0x2A6DF, 0x2A700...0x2B81F, 0x2B920...0x2CEAF, 0xF900...0xFAFF, 0x2F800...0x2FA1F,
     ]
 
+    private static let asciiCategories = (0..<0x80).map { (code: UInt8) in Unicode.Scalar(code).properties.generalCategory }
+
     /// Reads a normalizer called `BertNormalizer`.
     init(json: JSONValue) {
         cleans = json["clean_text"]?.bool ?? true
@@ -22,19 +24,30 @@ struct BERTWords: Sendable {
     }
 
     /// Returns the normalised words of a text; each punctuation mark is one.
-    func words(of text: String) -> [[Unicode.Scalar]] {
-        var (words, word): ([[Unicode.Scalar]], [Unicode.Scalar]) = ([], [])
-        for scalar in normalized(text) {
+    func words(of text: String) -> [ArraySlice<Unicode.Scalar>] {
+        let scalars = text.utf8.allSatisfy { $0 < 0x80 } ? normalized(ascii: text) : Array(normalized(text))
+        var words: [ArraySlice<Unicode.Scalar>] = []
+        var start = 0
+        for (index, scalar) in scalars.enumerated() {
             let isPunctuation = Self.isPunctuation(scalar)
-            guard isPunctuation || scalar.properties.isWhitespace else {
-                word.append(scalar)
-                continue
-            }
-            if !word.isEmpty { words.append(word) }
-            if isPunctuation { words.append([scalar]) }
-            word = []
+            guard isPunctuation || Self.isSpace(scalar) else { continue }
+            if start < index { words.append(scalars[start..<index]) }
+            if isPunctuation { words.append(scalars[index...index]) }
+            start = index + 1
         }
-        return word.isEmpty ? words : words + [word]
+        if start < scalars.count { words.append(scalars[start...]) }
+        return words
+    }
+
+    /// The same as `normalized`, without the steps that only other characters need.
+    private func normalized(ascii text: String) -> [Unicode.Scalar] {
+        var scalars: [Unicode.Scalar] = []
+        scalars.reserveCapacity(text.utf8.count)
+        for byte in text.utf8 where !(cleans && Self.isControl(Unicode.Scalar(byte))) {
+            let isLowered = lowercases && byte >= UInt8(ascii: "A") && byte <= UInt8(ascii: "Z")
+            scalars.append(Unicode.Scalar(isLowered ? byte | 0x20 : byte))
+        }
+        return scalars
     }
 
     private func normalized(_ text: String) -> String.UnicodeScalarView {
@@ -57,6 +70,10 @@ struct BERTWords: Sendable {
         }
     }
 
+    private static func isSpace(_ scalar: Unicode.Scalar) -> Bool {
+        scalar.isASCII ? scalar == " " || (0x09...0x0D).contains(scalar.value) : scalar.properties.isWhitespace
+    }
+
     private static func isPunctuation(_ scalar: Unicode.Scalar) -> Bool {
         switch category(scalar) {
         case .connectorPunctuation, .dashPunctuation, .openPunctuation, .closePunctuation, .initialPunctuation, .finalPunctuation,
@@ -70,12 +87,13 @@ struct BERTWords: Sendable {
     /// The general category in Unicode 8, the version of the library's tables; later characters have none.
     private static func category(_ scalar: Unicode.Scalar) -> Unicode.GeneralCategory {
         switch scalar.value {
+        case 0..<0x80: asciiCategories[Int(scalar.value)]
         // These have changed their category since.
         case 0x166D, 0x111C9: .otherPunctuation
         case 0x1734, 0x1171E: .nonspacingMark
         case 0x1885, 0x1886: .otherLetter
         case 0xA9BD: .spacingMark
-        default: scalar.isASCII || (scalar.properties.age?.major ?? .max) <= 8 ? scalar.properties.generalCategory : .unassigned
+        default: (scalar.properties.age?.major ?? .max) <= 8 ? scalar.properties.generalCategory : .unassigned
         }
     }
 }

@@ -25,17 +25,19 @@ struct WordPiece: Sendable {
     }
 
     /// Returns the pieces of a word, or the unknown token alone if they do not cover it.
-    func tokens(of word: [Unicode.Scalar]) -> [Int32] {
+    func tokens(of word: ArraySlice<Unicode.Scalar>) -> [Int32] {
         guard word.count <= longestWord else { return [unknown] }
-        var (tokens, start): ([Int32], Int) = ([], 0)
-        while start < word.count {
-            var (piece, end) = (start == 0 ? "" : continuation, min(word.count, start + vocabulary.longest))
-            piece.unicodeScalars.append(contentsOf: word[start..<end])
-            while end > start, vocabulary.id(of: piece) == nil {
+        var (tokens, start): ([Int32], Int) = ([], word.startIndex)
+        while start < word.endIndex {
+            var (piece, end) = (start == word.startIndex ? "" : continuation, min(word.endIndex, start + vocabulary.longest))
+            for scalar in word[start..<end] { piece.unicodeScalars.append(scalar) }
+            var found = vocabulary.id(of: piece)
+            while found == nil, end > start + 1 {
                 piece.unicodeScalars.removeLast()
                 end -= 1
+                found = vocabulary.id(of: piece)
             }
-            guard end > start, let id = vocabulary.id(of: piece) else { return [unknown] }
+            guard end > start, let id = found else { return [unknown] }
             tokens.append(id)
             start = end
         }

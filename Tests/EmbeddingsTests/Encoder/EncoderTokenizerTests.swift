@@ -1,4 +1,5 @@
 import Testing
+import Texts
 
 @testable import Embeddings
 
@@ -14,6 +15,17 @@ struct EncoderTokenizerTests {
             """
         let second: [Int32] = [4]
         return try EncoderTokenizer(json: Array(json.utf8), file: "tokenizer.json").framed(second, after: [3]).input
+    }
+
+    @Test("an ASCII text has the same words as before another character", arguments: [false, true], [false, true])
+    func ascii(cleans: Bool, lowercases: Bool) throws {
+        let splitter = BERTWords(json: try JSONValue.read(Array(#"{"clean_text": \#(cleans), "lowercase": \#(lowercases)}"#.utf8)))
+        for code in UInt8(0)..<0x80 {
+            let text = "Ab\(Unicode.Scalar(code))Z"
+            #expect(splitter.words(of: text) == splitter.words(of: text + " ß").dropLast(), "\(code)")
+        }
+        let words: [String] = splitter.words(of: "a+b,\tc\r\nd  ").map { String(String.UnicodeScalarView($0)) }
+        #expect(words == ["a", "+", "b", ",", "c", "d"])
     }
 
     @Test("RoBERTa's pairs have two separators, also in a sequence of post-processors", arguments: [false, true])
