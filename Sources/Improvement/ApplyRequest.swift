@@ -30,7 +30,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public var promptField: String?
     /// The precision of a local model; nil for the one at which the result was tested.
     public var precision: Precision?
-    /// Whether the weights of a local model are quantised to 8 bits.
+    /// Whether the weights of a local model, or of a predictor's encoders, are quantised to 8 bits.
     public var uses8BitWeights = false
     /// The way of answering; nil for the most probable response.
     public var solver: SolverRequest?
@@ -128,10 +128,10 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             if notes != nil, let noted = policy as? NotedPolicy { key += " \(noted.snapshot().weightsHash)" }
             try host.paidAnswers?.open(at: try AnswerFile.url(of: [manifest?.model ?? source.model.exactName], on: key + destination.path))
             var columns = answerer.columns
-            if resolved == nil && !needsLanguageModel {
+            if resolved == nil && !needsLanguageModel && !uses8BitWeights {
                 columns.sure = source.card?.sure
             } else if source.card?.sure != nil {
-                environment.notify("note: there is no column 'sure', because these options change the answers that were certified")
+                environment.notify(Self.noteOnSure)
             }
             var summary = try await write(
                 survey, adding: columns, to: destination, key: key,
@@ -147,23 +147,25 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
 
     /// Whether an option has no meaning for a predictor.
     private var needsLanguageModel: Bool {
-        precision != nil || uses8BitWeights || solver != nil || notes != nil || attempts != AttemptRequest()
+        precision != nil || solver != nil || notes != nil || attempts != AttemptRequest()
     }
 
     private func apply(_ winner: Winner, to destination: URL, separator: Character?, environment: RunEnvironment) async throws -> Summary {
-        if let note = winner.note { environment.notify(note) }
         try environment.checkKeys(for: [])
         let survey = try RowSurvey(
             of: file, header: (winner.header.columnsOfNewRows, winner.header.kind), promptField: promptField, separator: separator,
             notify: environment.notify)
-        let predictor = try winner.predictor(cores: environment.cores)
+        let predictor = try winner.opened(in8Bits: uses8BitWeights, environment: environment)
+        let sure = predictor.roundedArithmetic == nil ? winner.card.predictorSure : nil
+        if sure == nil && winner.card.predictorSure != nil { environment.notify(Self.noteOnSure) }
         let labels: [String] = try addsProbabilities ? LabelProbabilities.labels(of: predictor, named: run) : []
         var summary = try await write(
-            survey, adding: AddedColumns(labels: labels, sure: winner.card.predictorSure), to: destination,
+            survey, adding: AddedColumns(labels: labels, sure: sure), to: destination,
             key: [survey.contentHash, predictor.identity, promptField ?? ""].joined(separator: " "),
             origin: (winner.runID ?? "", winner.improvement), notify: environment.notify
         ) { try await predictor.rowAnswers(to: $0) }
         summary.winner = predictor.name
+        summary.arithmetic = predictor.roundedArithmetic
         return summary
     }
 
@@ -253,6 +255,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         let backend = try model.run.map { try ResolvedSettings(of: $0.manifest).backend } ?? BackendSettings()
         return try await MeasuredPolicy(model, options, settings: backend, host: host)
     }
+
+    private static let noteOnSure = "note: there is no column 'sure', because these options change the answers that were certified"
 
     /// Enough rows to fill the sampler's batch, and few enough that an interruption loses little.
     private static let rowsAtOnce = 128

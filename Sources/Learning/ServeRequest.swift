@@ -193,12 +193,11 @@ public struct ServeRequest: Sendable {
         as winner: Winner, options: ServerOptions, environment: RunEnvironment,
         while work: @escaping @Sendable (RunningServer) async throws -> Result
     ) async throws -> Result {
-        if let note = winner.note { environment.notify(note) }
         if embeddings == nil { try environment.checkKeys(for: []) }
         var options = options
         try await addEncoder(to: &options, environment: environment)
         options.removeTemplate(of: winner.header)
-        let predictor = try winner.predictor(cores: environment.cores)
+        let predictor = try winner.opened(in8Bits: uses8BitWeights, environment: environment)
         let policy = PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction)
         let isExport = winner.name.hasPrefix("/")
         let usual: String = isExport ? URL(fileURLWithPath: winner.name).lastPathComponent : winner.runID ?? winner.improvement

@@ -13,6 +13,19 @@ enum Member: Sendable {
     /// The vectors that its head reads; nil for words.
     var input: TaskHead.Input? { if case .encoder(let features, _) = self { features.input } else { nil } }
 
+    /// The arithmetic of its encoder's linear layers if their weights have 8 bits; else nil.
+    var roundedArithmetic: Arithmetic? {
+        guard case .encoder(let features, _) = self, features.checkpoint.model.parameters.frozen == .int8 else { return nil }
+        return features.checkpoint.model.parameters.arithmetic
+    }
+
+    /// The same model with an encoder that multiplies in 8 bits; a model on words stays as it is.
+    func in8Bits() -> Member {
+        guard case .encoder(var features, let head) = self, roundedArithmetic == nil else { return self }
+        features.checkpoint.model = features.checkpoint.model.in8Bits()
+        return .encoder(features, head)
+    }
+
     /// A name for its folder that differs between models: any training changes the last layer.
     var folderName: String {
         func digest(_ values: [Float]) -> Substring {

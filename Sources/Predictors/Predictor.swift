@@ -69,6 +69,9 @@ package struct Predictor: Sendable {
     /// Whether it has learned answers that nobody gave.
     package var isSelfTrained: Bool { card.round != nil }
 
+    /// The arithmetic of its encoders on this processor if their weights have 8 bits; else nil.
+    package var roundedArithmetic: Arithmetic? { members.lazy.compactMap(\.roundedArithmetic).first }
+
     /// The folder of each encoder, with the class of sentence-transformers or transformers that loads it.
     package var pythonClasses: [(folder: String, name: String)] {
         card.members.compactMap { entry -> (folder: String, name: String)? in
@@ -85,6 +88,7 @@ package struct Predictor: Sendable {
     package var identity: String {
         var parts = card.members.map { "\($0.folder) \($0.weight)" } + codec.names + ["\(card.output.threshold) \(card.output.mean)"]
         if let transitions = card.output.transitions { parts.append("\(transitions.scores)") }
+        if let roundedArithmetic { parts.append("8-bit weights in \(roundedArithmetic.rawValue)") }
         return ContentHash.hexadecimal(of: parts.joined(separator: "\n"))
     }
 
@@ -94,6 +98,9 @@ package struct Predictor: Sendable {
         self.cores = cores
     }
 
+    /// A copy whose encoders multiply in 8 bits, which is faster and changes answers slightly; it cannot be saved.
+    package func in8Bits() -> Predictor { Predictor(card, members: members.map { $0.in8Bits() }, cores: cores) }
+
     /// Answers prompts; an answer does not depend on the other prompts, or on the number of cores.
     ///
     /// - Throws: `CancellationError`, or `JobError` if the weights overflow.
@@ -101,13 +108,23 @@ package struct Predictor: Sendable {
         var predictions: [Prediction] = []
         while predictions.count < prompts.count {
             try Task.checkCancellation()
-            let block = prompts[predictions.count...].prefix(16 * cores.count)
+            let block = firstBlock(of: prompts[predictions.count...])
             predictions += try await withCheckedThrowingContinuation { continuation in
                 queue.async { continuation.resume(with: Result { try predict(Array(block)) }) }
             }
             WorkBoard.current?.underWay?.advance(by: block.count)
         }
         return predictions
+    }
+
+    /// The prompts that are answered together: 16 for each core, or more if they are short, so that few shards are left half empty.
+    private func firstBlock(of prompts: ArraySlice<String>) -> ArraySlice<String> {
+        var bytes = 0
+        let short = prompts.prefix { prompt in
+            bytes += prompt.utf8.count + 8
+            return bytes <= 4096 * cores.count
+        }
+        return prompts.prefix(max(short.count, 16 * cores.count))
     }
 
     private func predict(_ prompts: [String]) throws -> [Prediction] {
@@ -170,6 +187,7 @@ extension Predictor {
 
     /// Replaces the predictor in a folder; after a crash the folder holds the old one or the new one.
     package func save(to folder: URL) throws {
+        precondition(roundedArithmetic == nil, "rounded weights would be stored under the names of the exact ones")
         let files = FileManager.default
         for (entry, member) in zip(card.members, members) where !files.fileExists(atPath: folder.appending(path: entry.folder).path) {
             let partial = folder.appending(path: entry.folder + ".partial")

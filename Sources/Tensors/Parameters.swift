@@ -37,6 +37,8 @@ public final class Parameters: Sendable {
     public let frozen: FrozenForm?
     /// The precision of products with them; parameters that may change are always exact.
     public let precision: Precision
+    /// Whether 256 numbers of a frozen row of bytes share a scale, in place of 64.
+    private let isCoarse: Bool
     /// All values; nil if they are frozen.
     private let live: Storage?
     /// The frozen arrays that are not matrices, end to end, with their positions there by the offsets of their first numbers.
@@ -47,7 +49,19 @@ public final class Parameters: Sendable {
     private let version = Atomic<Int>(0)
 
     /// Zeros for the given arrays, or frozen ones that are to be written once.
-    public init(_ specifications: [ParameterSpecification], frozen: FrozenForm? = nil, precision: Precision = .exact) {
+    public convenience init(_ specifications: [ParameterSpecification], frozen: FrozenForm? = nil, precision: Precision = .exact) {
+        self.init(specifications, frozen: frozen, precision: precision, isCoarse: false)
+    }
+
+    /// Frozen parameters whose products round both factors to 8 bits, with a scale for each 256 numbers.
+    ///
+    /// For many rows, these products are faster than those of `FrozenForm.int8`, and have up to twice their error.
+    package convenience init(inCoarseBytes specifications: [ParameterSpecification]) {
+        self.init(specifications, frozen: .int8, precision: .fastest, isCoarse: true)
+    }
+
+    private init(_ specifications: [ParameterSpecification], frozen: FrozenForm?, precision: Precision, isCoarse: Bool) {
+        self.isCoarse = isCoarse
         self.specifications = specifications
         self.frozen = frozen
         self.precision = frozen == nil ? .exact : precision
@@ -96,7 +110,9 @@ public final class Parameters: Sendable {
                 )
             }
             let matrix = matrices.withLock { matrices in
-                let matrix = matrices[offset] ?? FrozenMatrix(rows: shape[0], columns: shape[1], form: frozen, precision: precision)
+                let matrix =
+                    matrices[offset]
+                    ?? FrozenMatrix(rows: shape[0], columns: shape[1], form: frozen, precision: precision, isCoarse: isCoarse)
                 matrices[offset] = matrix
                 return matrix
             }

@@ -93,6 +93,11 @@ extension CommandLineTests {
                 let card = try Self.text(of: "out/predictor/autodidact-predictor.json", in: place)
                 #expect(card.contains("encoder tiny") && !card.contains("linear model on words"), "\(card)")
                 try await Self.checkProbabilities(of: id, in: place)
+                let rounded = try await place.run("eval", "--model", id, "--test", "new.csv", "--weights", "8bit")
+                #expect(rounded.code == 0 && rounded.errors.contains("8-bit weights differ"), "\(rounded)")
+                try await LocalServer.with([id, "--weights", "8bit"], in: place) { server in
+                    #expect(server.program.errorsSoFar.contains("8-bit weights differ") && server.program.errorsSoFar.contains(winner))
+                }
                 try await Self.checkTravels(id, winner: winner, in: place)
             }
         }

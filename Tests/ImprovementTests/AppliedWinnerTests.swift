@@ -5,6 +5,7 @@ import Improvement
 import Reports
 import RunStore
 import Synchronization
+import Tensors
 import Testing
 
 @Suite("The rows that a predictor answers")
@@ -44,6 +45,12 @@ struct AppliedWinnerTests {
 
         request.output = scratch.path("c.csv")
         request.uses8BitWeights = true
+        #expect(try await request.run(in: store, environment: environment).arithmetic == nil)
+        #expect(try scratch.text("c.csv") == scratch.text("b.csv"))
+        #expect(notes.mention("--weights 8bit has no effect"))
+
+        request.output = scratch.path("d.csv")
+        request.precision = .fastest
         let message = await refusal { _ = try await request.run(in: store, environment: environment) }
         #expect(message.contains("no language model"))
     }

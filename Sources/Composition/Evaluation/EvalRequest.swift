@@ -260,7 +260,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         var remaining = models
         for (place, entry) in named.enumerated() {
             if let winner = entry.winner {
-                measured.append(try MeasuredPolicy(winner, environment: host.environment))
+                measured.append(try MeasuredPolicy(winner, in8Bits: uses8BitWeights, environment: host.environment))
                 continue
             }
             let model = remaining.removeFirst()

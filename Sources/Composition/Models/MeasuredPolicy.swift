@@ -33,9 +33,8 @@ package struct MeasuredPolicy: Sendable {
     }
 
     /// Opens the predictor of an improvement.
-    init(_ winner: Winner, environment: RunEnvironment) throws {
-        let predictor = try winner.predictor(cores: environment.cores)
-        if let note = winner.note { environment.notify(note) }
+    init(_ winner: Winner, in8Bits: Bool, environment: RunEnvironment) throws {
+        let predictor = try winner.opened(in8Bits: in8Bits, environment: environment)
         let opened = PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction)
         self.init(policy: opened, weightsHash: predictor.identity)
     }

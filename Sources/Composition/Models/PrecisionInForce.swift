@@ -14,11 +14,13 @@ package struct PrecisionInForce: Sendable, Hashable, CustomStringConvertible {
     /// fp32 throughout, as in all runs that record no precision.
     package static let exact = PrecisionInForce(precision: .exact, arithmetic: .float32)
 
+    static let noteOn8BitWeights = "answers with 8-bit weights differ slightly from those that were tested"
+
     package var description: String { "\(precision.rawValue) (\(arithmetic.rawValue)\(has8BitWeights ? ", 8-bit weights" : ""))" }
 
     /// Returns a note if these answers differ from those with which a run's result was tested.
     package func note(answeringFor manifest: RunManifest) -> String? {
-        if has8BitWeights { return "answers with 8-bit weights differ slightly from those that were tested" }
+        if has8BitWeights { return Self.noteOn8BitWeights }
         let tested = PrecisionInForce(recordedIn: manifest.versions)
         guard self != tested else { return nil }
         return "run \(manifest.runID) was tested at precision \(tested); answers at \(self) may differ slightly"

@@ -98,6 +98,19 @@ package struct Winner: Sendable {
     /// Reads its weights.
     package func predictor(cores: Cores) throws -> Predictor { try Predictor(folder: folder, cores: cores) }
 
+    /// Reads its weights to answer with, and notes if its answers are untested or `--weights 8bit` has no effect.
+    package func opened(in8Bits: Bool, environment: RunEnvironment) throws -> Predictor {
+        if let note { environment.notify(note) }
+        let exact = try predictor(cores: environment.cores)
+        guard in8Bits else { return exact }
+        let rounded = exact.in8Bits()
+        environment.notify(
+            rounded.roundedArithmetic == nil
+                ? "note: --weights 8bit has no effect on the \(exact.name.shown), which has no encoder"
+                : "note: " + PrecisionInForce.noteOn8BitWeights)
+        return rounded
+    }
+
     /// Adds it to an exported folder, which holds the language model already if there is one.
     ///
     /// - Returns: The predictor's name.

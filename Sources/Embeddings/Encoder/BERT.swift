@@ -43,9 +43,8 @@ package struct BERT: Sendable {
             }
         }
         // Products with frozen matrices give a row the same bits in any batch, on every processor.
-        self.init(
-            architecture, tables: Parameters(specifications.tables, frozen: .float32),
-            parameters: Parameters(specifications.layers, frozen: .float32))
+        // The tables are not frozen, which would spread each of their rows over as many cache lines as it has numbers.
+        self.init(architecture, tables: Parameters(specifications.tables), parameters: Parameters(specifications.layers, frozen: .float32))
         for (array, owner) in arrays {
             let isFinite = try owner.write(array.name) { start, piece in try file.read(name(of: array), from: start, into: &piece) }
             guard isFinite else { throw EncoderError(file.name, "\(array.name) holds NaN or infinity") }
@@ -61,9 +60,13 @@ package struct BERT: Sendable {
     }
 
     /// A copy of the model whose `parameters` can learn, or are frozen.
-    package func copy(isTrainable: Bool) -> BERT {
-        let copy = BERT(
-            architecture, tables: tables, parameters: Parameters(parameters.specifications, frozen: isTrainable ? nil : .float32))
+    package func copy(isTrainable: Bool) -> BERT { copy(into: Parameters(parameters.specifications, frozen: isTrainable ? nil : .float32)) }
+
+    /// A copy for inference whose linear layers multiply in 8 bits; embeddings, norms and attention stay in fp32.
+    package func in8Bits() -> BERT { copy(into: Parameters(inCoarseBytes: parameters.specifications)) }
+
+    private func copy(into unwritten: Parameters) -> BERT {
+        let copy = BERT(architecture, tables: tables, parameters: unwritten)
         for array in parameters.specifications {
             _ = copy.parameters.write(array.name) { start, piece in
                 let values = parameters.values(of: array.name, in: start..<start + piece.count)

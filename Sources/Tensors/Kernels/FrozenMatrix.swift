@@ -44,6 +44,8 @@ final class FrozenMatrix: Sendable {
     let columns: Int
     private let form: FrozenForm
     private let precision: Precision
+    /// Whether the bytes of `FrozenForm.int8` have a scale for each 256 numbers, and those of the other factor too.
+    private let isCoarse: Bool
     private let panels: Storage
     /// The largest magnitude of each row, by which products in int16 scale it; filled only at the fastest precision.
     private let largest: Storage
@@ -51,8 +53,8 @@ final class FrozenMatrix: Sendable {
     private let panelSize: Int
 
     /// Zeros.
-    init(rows: Int, columns: Int, form: FrozenForm, precision: Precision = .exact) {
-        (self.rows, self.columns, self.form, self.precision) = (rows, columns, form, precision)
+    init(rows: Int, columns: Int, form: FrozenForm, precision: Precision = .exact, isCoarse: Bool = false) {
+        (self.rows, self.columns, self.form, self.precision, self.isCoarse) = (rows, columns, form, precision, isCoarse)
         panelSize = ck_panel_size(form.rawValue, columns) / MemoryLayout<Float>.size
         // Rows that the last panel has beyond those of the matrix stay zero: they are multiplied too.
         let count = (rows + Self.panelRows - 1) / Self.panelRows
@@ -67,7 +69,8 @@ final class FrozenMatrix: Sendable {
 
     /// Takes over rows of W, rounded to the form.
     func write(_ values: UnsafePointer<Float>, rows: Range<Int>) {
-        unsafe ck_freeze(form.rawValue, rows.lowerBound, rows.count, columns, values, columns, panels.base)
+        unsafe ck_freeze(
+            isCoarse ? Int32(CK_COARSE_INT8) : form.rawValue, rows.lowerBound, rows.count, columns, values, columns, panels.base)
         guard precision == .fastest else { return }
         for first in stride(from: rows.lowerBound / Self.panelRows * Self.panelRows, to: rows.upperBound, by: Self.panelRows) {
             unsafe ck_frozen_largest(form.rawValue, columns, panel(of: first), largest.base + first)
@@ -86,7 +89,8 @@ final class FrozenMatrix: Sendable {
     ) {
         let (outputs, inputs) = side == .transposed ? (rows, columns) : (columns, rows), form = form.rawValue
         nonisolated(unsafe) let (a, c, addend) = unsafe (a, c, addend)
-        let type = self.form.dotType(side, at: precision), isBy16 = side == .transposed && self.form.arithmetic(at: precision) == .int8By16
+        let type = self.form.dotType(side, at: precision).map { isCoarse && $0 == CK_DOT_INT8 ? Int32(CK_DOT_COARSE_INT8) : $0 }
+        let isBy16 = side == .transposed && self.form.arithmetic(at: precision) == .int8By16
         // Floats' worth of memory that so many rounded rows take, which is also the offset of the next.
         @Sendable func size(_ rows: Int) -> Int {
             (type.map { ck_dot_size($0, rows, inputs) } ?? (isBy16 ? ck_rounded_size(rows, inputs) : 0)) / MemoryLayout<Float>.size

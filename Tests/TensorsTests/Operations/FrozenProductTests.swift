@@ -14,8 +14,12 @@ struct FrozenProductTests {
 
     /// Rows of very different sizes, written in two pieces that end within a panel.
     private static func weights(_ form: FrozenForm, _ precision: Precision) -> (parameters: Parameters, matrix: Tensor) {
+        weights { Parameters($0, frozen: form, precision: precision) }
+    }
+
+    private static func weights(in make: ([ParameterSpecification]) -> Parameters) -> (parameters: Parameters, matrix: Tensor) {
         let parts = [("a", 45), ("b", N - 45)].map { ParameterSpecification($0, shape: [$1, K], decays: true) }
-        let parameters = Parameters(parts, frozen: form, precision: precision), matrix = parameters.tensor("a", shape: [N, K])
+        let parameters = make(parts), matrix = parameters.tensor("a", shape: [N, K])
         for part in parts {
             let values = floats(part.count, part.name)
             _ = parameters.write(part.name) { start, piece in
@@ -44,8 +48,7 @@ struct FrozenProductTests {
         let (exact, fastest) = (Self.weights(form, .exact), Self.weights(form, .fastest))
         #expect(exact.parameters.namedArrays.map(\.floats) == fastest.parameters.namedArrays.map(\.floats))
         let errors = zip(Self.products(with: exact.matrix), Self.products(with: fastest.matrix)).map { exact, fastest in
-            let squares = zip(exact, fastest).reduce(Float(0)) { $0 + ($1.0 - $1.1) * ($1.0 - $1.1) }
-            return (squares / exact.reduce(0) { $0 + $1 * $1 }).squareRoot()
+            Self.relativeError(of: fastest, beside: exact)
         }
         let expected: ClosedRange<Float> =
             switch fastest.parameters.arithmetic {
@@ -59,7 +62,25 @@ struct FrozenProductTests {
 
     @Test("give a row the same bits in any batch and on any number of cores", arguments: FrozenForm.allCases, Precision.allCases)
     func invariance(form: FrozenForm, precision: Precision) {
-        let matrix = Self.weights(form, precision).matrix, whole = Self.products(with: matrix)
+        expectInvariance(of: Self.weights(form, precision).matrix)
+    }
+
+    @Test("in coarse bytes are near those in fp32, with the same bits in any batch and on any number of cores")
+    func coarse() {
+        let matrix = Self.weights(in: Parameters.init(inCoarseBytes:)).matrix
+        let exact = Self.products(with: Self.weights(.float32, .exact).matrix)[0]
+        let error = Self.relativeError(of: Self.products(with: matrix)[0], beside: exact)
+        #expect(error > 4e-3 && error < 2e-2, "\(error)")
+        expectInvariance(of: matrix)
+    }
+
+    private static func relativeError(of found: [Float], beside exact: [Float]) -> Float {
+        let squares = zip(exact, found).reduce(Float(0)) { $0 + ($1.0 - $1.1) * ($1.0 - $1.1) }
+        return (squares / exact.reduce(0) { $0 + $1 * $1 }).squareRoot()
+    }
+
+    private func expectInvariance(of matrix: Tensor) {
+        let whole = Self.products(with: matrix)
         for (rows, cores) in [(1, 1), (1, 32), (2, 2), (3, 1), (13, 3), (Self.T, 2), (Self.T, 32)] {
             let part = Self.products(with: matrix, rows: rows, cores: cores)
             #expect(part == [Array(whole[0].prefix(rows * Self.N)), Array(whole[1].prefix(rows * Self.K))])
