@@ -10,6 +10,7 @@ import sys
 import tempfile
 import time
 from pathlib import Path
+from typing import Any
 
 CORES = len(os.sched_getaffinity(0))
 MODEL = "all-MiniLM-L6-v2"
@@ -18,18 +19,40 @@ WARM_UP_STEPS = 5
 TIMED_STEPS = 40
 
 
-def answering(texts: list[str]) -> dict[str, float]:
-    """Tokenizes, embeds and pools in ONNX Runtime, with fused attention and batches of similar length."""
-    import numpy
-    import onnxruntime
+def load_tokenizer() -> Any:
     from huggingface_hub import hf_hub_download
-    from onnxruntime.quantization import quantize_dynamic
-    from onnxruntime.transformers.optimizer import optimize_model
     from tokenizers import Tokenizer
 
     tokenizer = Tokenizer.from_file(hf_hub_download(f"Xenova/{MODEL}", "tokenizer.json"))
     tokenizer.no_padding()
     tokenizer.enable_truncation(256)
+    return tokenizer
+
+
+def embedded(session: Any, tokenizer: Any, texts: list[str], size: int) -> Any:
+    """Tokenizes, embeds and pools in ONNX Runtime, in batches of similar length; returns each text's unit vector."""
+    import numpy
+
+    tokens = [encoding.ids for encoding in tokenizer.encode_batch_fast(texts)]
+    order = sorted(range(len(texts)), key=lambda row: len(tokens[row]))
+    sums = numpy.empty((len(texts), 384), dtype=numpy.float32)
+    for start in range(0, len(order), size):
+        rows = order[start : start + size]
+        ids = numpy.array([tokens[row] + [0] * (len(tokens[rows[-1]]) - len(tokens[row])) for row in rows])
+        mask = (ids != 0).astype(numpy.int64)
+        states = session.run(None, {"input_ids": ids, "attention_mask": mask, "token_type_ids": 0 * ids})[0]
+        sums[rows] = numpy.einsum("ntc,nt->nc", states, mask.astype(numpy.float32))
+    return sums / numpy.linalg.norm(sums, axis=1, keepdims=True)
+
+
+def answering(texts: list[str]) -> dict[str, float]:
+    """Embeds in ONNX Runtime, with and without fused attention."""
+    import onnxruntime
+    from huggingface_hub import hf_hub_download
+    from onnxruntime.quantization import quantize_dynamic
+    from onnxruntime.transformers.optimizer import optimize_model
+
+    tokenizer = load_tokenizer()
     options = onnxruntime.SessionOptions()
     options.intra_op_num_threads = CORES
     published = hf_hub_download(f"Xenova/{MODEL}", "onnx/model.onnx")
@@ -42,14 +65,7 @@ def answering(texts: list[str]) -> dict[str, float]:
     for name, session in sessions.items():
         for size in (16, 64):
             began = time.perf_counter()
-            tokens = sorted((encoding.ids for encoding in tokenizer.encode_batch(texts)), key=len)
-            for start in range(0, len(tokens), size):
-                batch = tokens[start : start + size]
-                ids = numpy.array([row + [0] * (len(batch[-1]) - len(row)) for row in batch])
-                mask = (ids != 0).astype(numpy.int64)
-                states = session.run(None, {"input_ids": ids, "attention_mask": mask, "token_type_ids": 0 * ids})[0]
-                sums = numpy.einsum("ntc,nt->nc", states, mask.astype(numpy.float32))
-                sums /= numpy.linalg.norm(sums, axis=1, keepdims=True)
+            embedded(session, tokenizer, texts, size)
             speeds[f"{name}, batches of {size}"] = len(texts) / (time.perf_counter() - began)
     return speeds
 
