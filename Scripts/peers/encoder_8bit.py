@@ -73,7 +73,8 @@ def export_for(rows: list[dict[str, str]], program: list[str], folder: Path) -> 
     """Exports a predictor that has learned these rows, and returns it with its labels in the order of its logits."""
     export = folder / "export"
     file = write(folder / "training.jsonl", rows)
-    for arguments in (["improve", file, "--by", "encoder", "--embeddings", "words", "--time", "1m"], ["export", "last", "--model", export]):
+    improvement = ["improve", str(file), "--by", "encoder", "--embeddings", "words", "--time", "1m"]
+    for arguments in (improvement, ["export", "last", "--model", str(export)]):
         subprocess.run([program[0], *arguments, *program[1:]], check=True, capture_output=True)
     card = json.loads((export / "predictor/autodidact-predictor.json").read_text(encoding="utf-8"))
     return export, card["codec"]["form"]["labels"]["form"]["names"]
