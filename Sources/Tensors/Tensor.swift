@@ -15,6 +15,8 @@ public final class Tensor: @unchecked Sendable {
     let packing: PackedMatrix?
     /// Its matrix if it no longer changes, which then has no memory in the order of its rows.
     let frozen: FrozenMatrix?
+    /// What computes its logits, if it is a frozen head that is screened.
+    let screen: HeadScreen?
     /// dLoss/dself, made when the first contribution arrives; nil for parameters.
     var gradient: Storage?
     let requiresGradient: Bool
@@ -32,18 +34,18 @@ public final class Tensor: @unchecked Sendable {
         self.parameterOffset = parameterOffset
         self.parameters = parameters
         self.packing = packing
-        frozen = nil
+        (frozen, screen) = (nil, nil)
         self.requiresGradient = requiresGradient
     }
 
     /// A parameter matrix that no longer changes.
-    init(_ frozen: FrozenMatrix, parameterOffset: Int, parameters: Parameters) {
+    init(_ frozen: FrozenMatrix, parameterOffset: Int, parameters: Parameters, screen: HeadScreen? = nil) {
         shape = [frozen.rows, frozen.columns]
         offset = 0
         self.parameterOffset = parameterOffset
         self.parameters = parameters
         packing = nil
-        self.frozen = frozen
+        (self.frozen, self.screen) = (frozen, screen)
         requiresGradient = true
     }
 

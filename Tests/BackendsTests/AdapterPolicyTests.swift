@@ -34,11 +34,16 @@ struct AdapterPolicyTests {
             })
     }
 
-    @Test("on a copy in 8 bits, sampler, trainer and frozen copies agree bit for bit; then it answers as before")
-    func quantized() async throws {
-        let policy = try Self.policy()
+    @Test("under a shortcut, sampler, trainer and frozen copies agree bit for bit; then it answers as before", arguments: [true, false])
+    func shortcuts(isQuantized: Bool) async throws {
+        var settings = TrainingSettings()
+        (settings.quantized, settings.vocabularyTolerance) = (isQuantized, 0.1)
+        let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
+        defer { try? FileManager.default.removeItem(at: folder) }
+        try TinyModel.make().save(to: folder)
+        let policy = try Self.policy(over: try ModelDirectory(folder, weights: .frozen))
         let own = try await Self.batch(of: policy).sequences
-        await policy.setQuantized(true)
+        await policy.takeShortcuts(of: settings)
         let batch = try await Self.batch(of: policy)
         let scored = batch.sequences.map { ScoredSequence(context: $0.context, targets: $0.targets) }
         let sampled = batch.sequences.map(\.behavior)
@@ -46,7 +51,7 @@ struct AdapterPolicyTests {
         #expect(try await policy.logprobs(of: scored) == sampled)
         #expect(try await policy.frozen().logprobs(of: scored) == sampled)
         #expect(try await policy.accumulateGradients(batch, objective: GroupRelative()).metrics["ratio/mean"] == 1)
-        await policy.setQuantized(false)
+        await policy.takeShortcuts(of: TrainingSettings())
         #expect(try await Self.batch(of: policy).sequences.map(\.behavior) == own.map(\.behavior))
     }
 

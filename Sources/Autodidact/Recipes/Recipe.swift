@@ -148,13 +148,13 @@ extension SelfTaughtRecipe {
 extension Workshop {
     /// One generation of a recipe; one that claims to need no verifier gets the blind workshop, even if it also accepts the full one.
     public nonisolated func follow(_ recipe: any Recipe) async throws {
-        guard trainingSettings.quantized, let quantizable = policy as? any QuantizablePolicy else { return try await run(recipe) }
-        await quantizable.setQuantized(true)
+        guard trainingSettings.takesShortcuts, let practising = policy as? any ShortcutPolicy else { return try await run(recipe) }
+        await practising.takeShortcuts(of: trainingSettings)
         do { try await run(recipe) } catch {
-            await quantizable.setQuantized(false)
+            await practising.takeShortcuts(of: TrainingSettings())
             throw error
         }
-        await quantizable.setQuantized(false)
+        await practising.takeShortcuts(of: TrainingSettings())
     }
 
     private nonisolated func run(_ recipe: any Recipe) async throws {

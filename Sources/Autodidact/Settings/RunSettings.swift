@@ -164,8 +164,14 @@ public struct TrainingSettings: SettingsGroup {
     @Setting("let a local adapter sample and learn on a copy of the model in 8 bits, which is faster; evaluations use the model itself")
     package var quantized = false
 
-    @Setting("probability of unlikely tokens that a local adapter's backward pass may leave out at each position; 0 = none", 0...0.1)
+    @Setting("probability of unlikely tokens that a local adapter's practice may approximate at each position; 0 = none", 0...0.1)
     package var vocabularyTolerance = 0.0
+
+    @Setting("cut off a response in a local adapter's practice once it has repeated itself four times, over at least 64 tokens")
+    package var endsLoops = false
+
+    /// Whether a policy practises otherwise than it answers.
+    package var takesShortcuts: Bool { quantized || vocabularyTolerance > 0 || endsLoops }
 
     /// Every sequence is computed whole, and all blocks learn by AdamW.
     public init() {}
@@ -178,13 +184,14 @@ public struct TrainingSettings: SettingsGroup {
         frozenShare = try container.decodeIfPresent(Double.self, forKey: .frozenShare) ?? frozenShare
         quantized = try container.decodeIfPresent(Bool.self, forKey: .quantized) ?? quantized
         vocabularyTolerance = try container.decodeIfPresent(Double.self, forKey: .vocabularyTolerance) ?? vocabularyTolerance
+        endsLoops = try container.decodeIfPresent(Bool.self, forKey: .endsLoops) ?? endsLoops
     }
 
     /// Rejects the settings that apply only to the factors of a local adapter.
     package func refuseAdapterSettings(because reason: String) throws(SettingsError) {
         // Every training step asks, and `refuseChanges` uses reflection.
-        guard optimizer != .adamW || frozenShare > 0 || quantized || vocabularyTolerance > 0 else { return }
-        do { try refuseChanges(of: "optimizer", "frozenShare", "quantized", "vocabularyTolerance", because: reason) } catch {
+        guard optimizer != .adamW || frozenShare > 0 || takesShortcuts else { return }
+        do { try refuseChanges(of: "optimizer", "frozenShare", "quantized", "vocabularyTolerance", "endsLoops", because: reason) } catch {
             throw error.inGroup("training.")
         }
     }

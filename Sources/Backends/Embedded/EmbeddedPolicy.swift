@@ -19,7 +19,7 @@ import Texts
 /// let answers = try await policy.sample([request], options: SamplingOptions(maximumTokens: 64))
 /// print(policy.decode(answers[0][0].tokens))
 /// ```
-public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy, QuantizablePolicy {
+public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy, ShortcutPolicy {
     /// How it was opened.
     public nonisolated let name: String
     /// The model: configuration, tokenizer, weights.
@@ -36,8 +36,10 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     private let mix: LearnedMix?
     /// The frequency penalty of greedy responses; samples have none, and so stay on-policy.
     package private(set) var greedyPenalty: Float = 0
-    /// The sampler on the model's copy in 8 bits; nil until that is first needed.
-    private var quantizedSampler: Sampler?
+    /// The shortcuts that it takes now; nil if it takes none.
+    private var shortcuts: PracticeShortcuts?
+    /// The latest ones that it took, since their copy of the weights takes a while to make.
+    private var keptShortcuts: PracticeShortcuts?
 
     /// A policy over a model that was opened or made, or over an adapter of it; without a conversation it is asked in plain text.
     ///
@@ -80,7 +82,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
 
     private init(
         _ model: ModelDirectory, name: String, conversation: ConversationEncoder, adapter: LowRankAdapter?, mix: LearnedMix? = nil,
-        form: SnapshotForm, cores: Cores, quantized: Transformer? = nil
+        form: SnapshotForm, cores: Cores, shortcuts: PracticeShortcuts? = nil
     ) {
         self.mix = mix
         self.conversation = conversation
@@ -91,26 +93,27 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
         self.cores = cores
         trainer = Trainer(model.transformer, adapter: adapter, cores: cores)
         sampler = Sampler(model.transformer, adapter: adapter, cores: cores)
-        quantizedSampler = quantized.map { Sampler($0, adapter: adapter, cores: cores) }
-        if let quantized { trainer.computing = quantized }
+        self.shortcuts = shortcuts
+        trainer.computing = shortcuts?.sampler.transformer ?? model.transformer
     }
 
-    package func setQuantized(_ isQuantized: Bool) {
-        // Weights that learn have no frozen copy; a step refuses the setting for them.
-        guard adapter != nil else { return }
+    package func takeShortcuts(of settings: TrainingSettings) {
+        // Weights that learn have no frozen copy; a step refuses the settings for them.
+        guard let adapter else { return }
         clearPrefixCaches()
-        if isQuantized && quantizedSampler == nil {
-            quantizedSampler = Sampler(model.transformer.quantized(), adapter: adapter, cores: cores)
+        if settings.takesShortcuts && keptShortcuts?.settings != settings {
+            keptShortcuts = PracticeShortcuts(settings, model: model.transformer, adapter: adapter, cores: cores)
         }
-        trainer.computing = (isQuantized ? quantizedSampler : nil)?.transformer ?? model.transformer
+        shortcuts = settings.takesShortcuts ? keptShortcuts : nil
+        trainer.computing = currentSampler.transformer
     }
 
     /// The sampler on the weights that the trainer computes with, so that the two agree bit for bit.
-    private var currentSampler: Sampler { quantizedSampler.flatMap { $0.transformer === trainer.computing ? $0 : nil } ?? sampler }
+    private var currentSampler: Sampler { shortcuts?.sampler ?? sampler }
 
     private func clearPrefixCaches() {
         sampler.clearPrefixCache()
-        quantizedSampler?.clearPrefixCache()
+        shortcuts?.sampler.clearPrefixCache()
     }
 
     /// The bytes of activations that an optimiser step over so many tokens holds at once, if its objective is separable.
@@ -352,7 +355,7 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
             let copy = LowRankAdapter(copying: adapter)
             return EmbeddedPolicy(
                 model, name: name, conversation: conversation, adapter: copy, form: form.sharingBase(with: copy), cores: cores,
-                quantized: currentSampler === sampler ? nil : trainer.computing)
+                shortcuts: shortcuts?.with(copy))
         }
         let copy = Transformer(model.transformer.architecture)
         copy.take(from: model.transformer)

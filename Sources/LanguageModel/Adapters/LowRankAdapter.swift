@@ -25,7 +25,7 @@ public final class LowRankAdapter: Sendable {
     /// The hash of the weights that it was trained on, if its file states one; saving keeps it.
     package let baseHash: String?
     let layers: [Layer]
-    let head: LowRankTerm?
+    package let head: LowRankTerm?
     /// A number that no other adapter of this process has, even after this one is gone.
     let serial = LowRankAdapter.made.add(1, ordering: .relaxed).newValue
 

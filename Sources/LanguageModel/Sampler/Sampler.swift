@@ -24,6 +24,8 @@ public final class Sampler: Sendable {
     private let base: GuidedBase?
     /// Nil if nothing is drafted.
     private let drafter: Drafter?
+    /// Whether a continuation that repeats itself is cut off, as at the limit of tokens.
+    private let endsLoops: Bool
     private let pools: [BufferPool]
 
     /// The number of shards if a product's bits depend on its batch.
@@ -35,8 +37,11 @@ public final class Sampler: Sendable {
     }
 
     /// A sampler with this drafter, or without drafts.
-    package convenience init(_ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, drafter: Drafter?) {
-        self.init(transformer, adapter: adapter, cores: cores, isTogether: transformer.sharesWeights, drafter: drafter)
+    package convenience init(
+        _ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, drafter: Drafter?, endsLoops: Bool = false
+    ) {
+        self.init(
+            transformer, adapter: adapter, cores: cores, isTogether: transformer.sharesWeights, drafter: drafter, endsLoops: endsLoops)
     }
 
     /// A sampler whose cores work together or apart, regardless of the model's size, and whose prefix cache may have another bound.
@@ -44,7 +49,7 @@ public final class Sampler: Sendable {
     /// - Parameter weight: That of the adapter against the model without it (`AdapterGuidance`).
     package init(
         _ transformer: Transformer, adapter: LowRankAdapter?, cores: Cores, isTogether: Bool, prefixCacheBytes: Int? = nil,
-        guidance weight: Float = 1, drafter: Drafter? = nil
+        guidance weight: Float = 1, drafter: Drafter? = nil, endsLoops: Bool = false
     ) {
         let adapter = weight == 0 ? nil : adapter
         precondition(
@@ -54,6 +59,7 @@ public final class Sampler: Sendable {
         self.cores = cores
         self.isTogether = isTogether
         self.drafter = drafter
+        self.endsLoops = endsLoops
         pools = (0..<max(Self.shards, cores.count)).map { _ in BufferPool() }
         let bounds = [false, true].map { prefixCacheBytes ?? Self.prefixCacheBytes(weights: transformer.parameters.count, forEpisodes: $0) }
         prefixes = PrefixCache(transformer, adapter: adapter, bytes: bounds[0], forEpisodes: bounds[1])
@@ -116,7 +122,7 @@ public final class Sampler: Sendable {
             transformer: transformer, adapter: adapter, requests: requests, rule: rule, maximumTokens: maximumTokens,
             capacity: min(transformer.architecture.contextLength, longest + maximumTokens), stopTokens: stopTokens, stopTest: stopTest,
             nextTokens: Self.nextTokens(of: allowed), lastIsGreedy: lastIsGreedy,
-            prefixes: prefixes, base: base, work: WorkBoard.current?.underWay, drafter: drafter)
+            prefixes: prefixes, base: base, work: WorkBoard.current?.underWay, drafter: drafter, endsLoops: endsLoops)
         prefixes.beginRound(awaiting: requests.map(\.prompt))
         base?.prefixes.beginRound(awaiting: requests.map(\.prompt))
         transformer.prepare(cores: cores, forBackward: false)

@@ -53,7 +53,7 @@ struct SamplingShard {
                 sequence.end = .stopTest
             } else if !job.nextTokens.isEmpty && job.nextTokens[sequence.tokens] == nil {
                 sequence.end = .stopTest
-            } else if length >= job.maximumTokens
+            } else if length >= job.maximumTokens || job.endsLoops && sequence.tokens.endsInLoop
                 || job.requests[entry.request].prompt.count + length >= job.transformer.architecture.contextLength
             {
                 sequence.end = .length
@@ -226,6 +226,7 @@ struct SamplingJob: Sendable {
     let work: LongWork?
     /// Nil if nothing is drafted.
     var drafter: Drafter?
+    var endsLoops = false
 
     /// The rule by which the tokens of a continuation are drawn.
     func rule(of entry: ContinuationQueue.Entry) -> DrawRule {

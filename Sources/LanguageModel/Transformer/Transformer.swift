@@ -97,6 +97,13 @@ public final class Transformer: Sendable {
         head = a.tiesHead ? embedding : parameters.tensor("lm_head.weight", shape: [a.vocabulary, a.width])
     }
 
+    /// A model on the same frozen weights, whose head computes only the likely tokens with all their bits.
+    package init(screening model: Transformer, tolerance: Float) {
+        (architecture, parameters, cacheFormat) = (model.architecture, model.parameters, model.cacheFormat)
+        (blocks, embedding, positions, finalNorm) = (model.blocks, model.embedding, model.positions, model.finalNorm)
+        head = model.head.screened(tolerance: tolerance)
+    }
+
     /// Renews the packed copies of the weights for products, over cores, before shards of work ask for it.
     func prepare(cores: Cores, forBackward: Bool) {
         let matrices = blocks.flatMap { [$0.queryKeyValue, $0.attentionOutput, $0.gateUp, $0.down].map(\.weight) } + [head]

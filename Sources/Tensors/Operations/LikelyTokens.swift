@@ -6,7 +6,7 @@ import CKernels
 /// mean of these tokens alone, its error is at most the dropped probability times the largest distance between two rows.
 struct LikelyTokens: Sendable {
     /// Rising.
-    private var tokens: [Int32] = []
+    private(set) var tokens: [Int32] = []
     /// Their probabilities, scaled to a sum of 1.
     private var shares: [Float] = []
 

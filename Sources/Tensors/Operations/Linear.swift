@@ -73,7 +73,10 @@ extension Tape {
         M: Int, N: Int, K: Int, _ a: UnsafePointer<Float>, stride: Int, transposedLeft: Bool, _ matrix: Tensor, _ side: PackedMatrix.Side,
         into c: UnsafeMutablePointer<Float>, addend: UnsafePointer<Float>?
     ) {
-        if let frozen = matrix.frozen {
+        if let screen = matrix.screen, side == .transposed {
+            precondition(unsafe addend == nil && !transposedLeft, "a screened head only gives logits")
+            unsafe screen.writeLogits(M: M, of: a, stride: stride, into: c, on: self)
+        } else if let frozen = matrix.frozen {
             precondition(!transposedLeft, "a frozen matrix has no gradient")
             unsafe frozen.multiply(M: M, a, stride: stride, side, into: c, addend: addend, on: self)
         } else if let packing = matrix.packing, MatrixProduct.usesKernels {
