@@ -114,7 +114,7 @@ struct FinalTest {
         let missing = heldOut.filter { validated.known($0) == nil }
         let wanted = Array(missing.prefix(max(0, plan.calibrationRows - calibrating.count)))
         calibrating += try await inBlocks(
-            wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, improved.episodes
+            wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, validated.episodes
         ).joined()
 
         let calibration = Calibration(of: calibrating, in: family)

@@ -1,6 +1,8 @@
 import Autodidact
 import Backends
+import Composition
 import Foundation
+import Predictors
 import Randomness
 import RunStore
 import TaskLibrary
@@ -21,7 +23,8 @@ struct GreedyAnswers {
 
     /// The same answers to held-out problems, shared with the gates; valid until the policy's weights or penalty change.
     func keeping(in cache: EvaluationCache, as weightsHash: String) async -> GreedyAnswers {
-        precondition(!isUnconstrained && !isUntrained && usage == nil, "a cache holds the answers that a gate would get")
+        let isAsInGate = !isUnconstrained && !isUntrained && usage == nil
+        precondition(isAsInGate || policy is PredictorPolicy, "a cache holds a language model's answers as a gate would get them")
         let penalty: Float = await (policy as? EmbeddedPolicy)?.greedyPenalty ?? 0
         var answers = self
         answers.kept = (cache, EvaluationCache.ModelState(weightsHash: weightsHash, frequencyPenalty: penalty))
@@ -37,17 +40,22 @@ struct GreedyAnswers {
         precondition(problems.allSatisfy { $0.split == .heldOut }, "only held-out problems are kept")
         let earlier: [Episode?] = problems.map(known)
         var new = try await newEpisodes(on: zip(problems, earlier).filter { $1 == nil }.map(\.0))[...]
-        // A gate limits the missing verdicts among its own responses, so it must not find any here.
-        kept.cache.keep(greedy: new.filter { $0.verdict.reward != nil }, of: kept.state)
+        kept.cache.keep(judged: Array(new), of: kept.state)
         return earlier.map { $0 ?? new.removeFirst() }
     }
 
-    private func newEpisodes(on problems: [Problem]) async throws -> [Episode] {
+    /// Judges the responses that the policy has given before to some of the problems, without asking it.
+    func judged(_ responses: [Problem.ID: Completion], among problems: [Problem]) async throws -> [Episode] {
+        try await newEpisodes(on: problems.filter { responses[$0.id] != nil }, known: responses)
+    }
+
+    private func newEpisodes(on problems: [Problem], known: [Problem.ID: Completion] = [:]) async throws -> [Episode] {
         var decoding = isUnconstrained ? Decoding() : Decoding(of: family)
         decoding.expectsMalformed = isUntrained
-        let rollouts = Rollouts(
+        var rollouts = Rollouts(
             evaluating: policy, on: family, usage: usage ?? PolicyUsage(of: family), decoding: decoding,
             meter: PhaseMeter(clock: World.system.clock))
+        rollouts.known = known
         let origins = problems.map { RolloutOrigin(weightsHash: "", key: SeedTree(root: 0)(named: $0.id)) }
         return try await rollouts.episodes(
             on: problems, origins: origins, count: 1, options: .greedy(maximumTokens: family.card.maximumCompletionTokens)

@@ -26,13 +26,13 @@ final class Improver {
     private var sources: [EncoderSource]?
     /// The time of the baselines if predictors compete; it would otherwise use up the gates' share of the shorter limit.
     private var baselineSeconds = 0.0
-    /// The answers by which a brief trial has ended the training, from which the final comparison goes on.
-    private var trialAnswers = PredictorContest.PairedAnswers()
 
     private var record: ImprovementRecord { open.record }
     private var environment: RunEnvironment { open.environment }
     /// The stages that trained; notes may have come before them.
     private var stages: [ImprovementRecord.Stage] { record.stages.filter { !$0.summary.writesNotes } }
+    /// The run with the best weights so far; nil before the first stage has ended.
+    private var bestRunID: String? { (stages.last(where: \.summary.isPromoted) ?? stages.first)?.summary.runID }
 
     /// Prepares a new improvement.
     ///
@@ -133,9 +133,17 @@ final class Improver {
         planner.continues = open.start != nil
         planner.endsLoops = mayLoop
         planner.overrides = model.overrides
+        if let runID = bestRunID ?? open.start?.run?.id { try await storedAnswers(of: runID).recall() }
         try await judgeTrial()
         let ending = try await open.runStages(plan: nextStage, run: run)
         return try open.conclude(with: try await test(beside: baselines, ending: ending))
+    }
+
+    /// The held-out answers of a run's final weights, as they are kept for a resumption and for `--from`.
+    private func storedAnswers(of runID: String) async throws -> StoredAnswers {
+        try await StoredAnswers(
+            of: try open.store.run(named: runID), in: open.store, by: model.trained.policy, on: open.task,
+            penalties: mayLoop ? [0, PenaltyChoice.candidate] : [0], cache: evaluations, notify: environment.notify)
     }
 
     // MARK: Stages
@@ -174,10 +182,11 @@ final class Improver {
         let trained = GreedyAnswers(family: open.task.family, policy: model.trained.policy)
         let kept = await trained.keeping(in: evaluations, as: weights.weightsHash)
         // A service may answer differently each time, so the next gate asks it anew.
-        let (isCatchingUp, answers) = try await PredictorContest(open: open).judge(
+        let (isCatchingUp, answers) = try await PredictorContest(open: open, evaluations: evaluations).judge(
             trained.policy is EmbeddedPolicy ? kept : trained, after: stage, known: kept.known, seconds: trial.seconds / 4)
         open.record.contest?.briefTrial?.isCatchingUp = isCatchingUp
-        if !isCatchingUp { trialAnswers = answers }
+        // No gate follows, so the final comparison can go on from a service's answers too.
+        if !isCatchingUp, let state = kept.kept?.state { evaluations.keep(judged: answers, of: state) }
         open.record.evaluationSeconds += open.watch.seconds - began
         try open.save()
     }
@@ -220,6 +229,7 @@ final class Improver {
             secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences))
         try folder.removeCheckpoints()
         try await judgeTrial()
+        try await storedAnswers(of: bestRunID ?? runID).save()
     }
 
     // MARK: The test
@@ -239,13 +249,13 @@ final class Improver {
 
     private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
         let began = open.watch.seconds
-        let runID = (stages.last(where: \.summary.isPromoted) ?? stages[0]).summary.runID
+        guard let runID = bestRunID else { preconditionFailure("no stage has ended before the test") }
         let weights = try open.store.incumbent(of: runID)
         let policy = model.trained.policy
         let improved = GreedyAnswers(family: open.task.family, policy: policy)
         // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
         let limit = record.request.seconds
-        let contest = PredictorContest(open: open)
+        let contest = PredictorContest(open: open, evaluations: evaluations)
         let earlier = try contest.earlier()
         var start = FinalTest.Start.unchanged
         let base = earlier == nil ? try await startAsItAnswers() : nil
@@ -256,7 +266,7 @@ final class Improver {
         let validated = await improved.keeping(in: evaluations, as: hash)
         let untrained = await improved.keeping(in: evaluations, as: baseHash).known
         let choice = try await contest.choose(
-            against: validated, after: trialAnswers, known: validated.known, base: untrained, seconds: 0.4 * (deadline - began))
+            against: validated, known: validated.known, base: untrained, seconds: 0.4 * (deadline - began))
         var decoding: PenaltyChoice?
         if mayLoop && hash != baseHash {
             // Each row is answered twice, and the loops take about as long again.
@@ -295,7 +305,11 @@ final class Improver {
             test.givenAlone = improved
             test.undoSelfTeaching = { try await policy.restore(snapshot) }
         }
+        // The test takes long and may be interrupted, and its calibration adds further answers.
+        let stored = try await storedAnswers(of: runID)
+        try stored.save()
         let measured = try await test.run(known: evaluations)
+        try stored.save()
         var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
         result.frequencyPenalty = penalty.map { Double($0) }
         let computed = PrecisionInForce(of: model.trained.policy)

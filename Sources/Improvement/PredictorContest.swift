@@ -28,13 +28,9 @@ struct PredictorContest {
         var briefTrial: BriefTrial?
     }
 
-    /// The answers of the language model and of the best predictor to the first held-out rows.
-    struct PairedAnswers {
-        var own: [Episode] = []
-        var rival: [Episode] = []
-    }
-
     let open: OpenImprovement
+    /// Keeps the predictor's answers to held-out rows from one comparison with the language model to the next.
+    var evaluations = EvaluationCache()
 
     /// The most of the time limit that the search takes if a language model follows.
     ///
@@ -161,12 +157,12 @@ struct PredictorContest {
 
     /// Extends the answers of the language model and a predictor to the problems, until their difference is clear or the time is over.
     private func answers(
-        to problems: [Problem], by model: GreedyAnswers, and predictor: Predictor, after earlier: PairedAnswers,
-        known: (Problem) -> Episode?, seconds: Double
+        to problems: [Problem], by model: GreedyAnswers, and predictor: Predictor, known: (Problem) -> Episode?, seconds: Double
     ) async throws -> (own: [Episode], rival: [Episode], comparison: (lead: Double, pValue: Double)) {
         let scoring = JobScoring(open.record.header)
-        var own = earlier.own + problems[earlier.own.count...].prefix { known($0) != nil }.compactMap(known)
-        var rival = earlier.rival
+        let predicting = await answers(of: predictor).keeping(in: evaluations, as: predictor.identity)
+        var own = problems.prefix { known($0) != nil }.compactMap(known)
+        var rival: [Episode] = []
         var asked = 0
         var spent = 0.0
         var next = max(0, 16 - own.count)
@@ -175,12 +171,12 @@ struct PredictorContest {
             let block = Array(problems.dropFirst(own.count).prefix(next))
             if !block.isEmpty {
                 let began = open.watch.seconds
+                asked += block.count { model.known($0) == nil }
                 own += try await model.episodes(on: block)
-                asked += block.count
                 spent += open.watch.seconds - began
             }
             if rival.count < own.count {
-                rival += try await answers(of: predictor).episodes(on: Array(problems[rival.count..<own.count]))
+                rival += try await predicting.episodes(on: Array(problems[rival.count..<own.count]))
             }
             comparison = scoring.comparison(of: own, with: rival)
             let affordable: Double = asked == 0 ? 16 : (seconds - spent) * Double(asked) / max(spent, 1e-9)
@@ -191,12 +187,12 @@ struct PredictorContest {
 
     /// Decides whether the language model deserves more time after its brief trial; `known` and `seconds` are as in `choose`.
     func judge(_ model: GreedyAnswers, after stage: ImprovementResult.Stage, known: (Problem) -> Episode?, seconds: Double)
-        async throws -> (isCatchingUp: Bool, answers: PairedAnswers)
+        async throws -> (isCatchingUp: Bool, heldOut: [Episode])
     {
-        guard let predictor = try best() else { return (true, PairedAnswers()) }
+        guard let predictor = try best() else { return (true, []) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
         let (own, rival, comparison) = try await answers(
-            to: problems, by: model, and: predictor, after: PairedAnswers(), known: known, seconds: seconds)
+            to: problems, by: model, and: predictor, known: known, seconds: seconds)
         let scoring = JobScoring(open.record.header)
         let (reached, target) = (scoring.value(of: own), scoring.value(of: rival))
         let goesOn = BriefTrial.isCatchingUp(
@@ -204,25 +200,23 @@ struct PredictorContest {
         environment.notify(
             "After a brief trial, the language model has \(scoring.text(of: reached)) and the \(predictor.name) "
                 + "\(scoring.text(of: target)) on \(counted(own.count, "held-out row")), so training \(goesOn ? "goes on" : "ends").")
-        return (goesOn, PairedAnswers(own: own, rival: rival))
+        return (goesOn, own)
     }
 
     /// Compares the language model with the best predictor on the same held-out rows, and removes the predictor if it loses.
     ///
     /// - Parameters:
-    ///   - earlier: The answers that both have given already.
     ///   - known: The language model's answer to a problem, if a gate has asked for it.
     ///   - base: The same of the base model, which the winner must not be behind.
     ///   - seconds: The time for further answers.
     /// - Returns: The predictor if it has won, and the language model's answers.
     func choose(
-        against model: GreedyAnswers, after earlier: PairedAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?,
-        seconds: Double
+        against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double
     ) async throws -> (winner: Predictor?, heldOut: [Episode]) {
         guard let predictor = try best() else { return (nil, []) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
         let (own, rival, comparison) = try await answers(
-            to: problems, by: model, and: predictor, after: earlier, known: known, seconds: seconds)
+            to: problems, by: model, and: predictor, known: known, seconds: seconds)
         let scoring = JobScoring(open.record.header)
         let name = "language model"
         let training = open.record.stages.reduce(0.0) { $0 + $1.summary.seconds }

@@ -96,6 +96,9 @@ public struct RunStore: Sendable {
     /// The folder of a run's files on its rows, which is archived and deleted with it.
     package func taskFolder(of runID: String) -> URL { folder.appendingPathComponent(Self.tasksName).appendingPathComponent(runID) }
 
+    /// The folder of the responses that are kept beside a run; they are deleted and erased with it, and never archived.
+    package func responsesFolder(of runID: String) -> URL { taskFolder(of: runID).appendingPathComponent("responses") }
+
     /// Removes the task folders of runs that were stopped before their first commit or while they were deleted; returns their ids.
     package func removeOrphanedTaskFolders() throws -> Set<String> {
         let root = folder.appendingPathComponent(Self.tasksName)

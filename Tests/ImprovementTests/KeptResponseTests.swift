@@ -85,6 +85,43 @@ struct KeptResponseTests {
         #expect(measured.after.count == 40 && measured.after.allSatisfy { kept.known($0.problem) == nil })
     }
 
+    @Test("known responses are judged without the policy, and do not count as progress")
+    func knownResponses() async throws {
+        let reported = Calls()
+        let settings = EvaluationSettings(samplesPerProblem: 1, temperature: 0)
+        var evaluator = Evaluator(family: answers.family, settings: settings, meter: PhaseMeter(clock: TickingClock())) { event in
+            if case .progress(_, let done, _, _) = event { reported.samples.withLock { $0 = done } }
+        }
+        let fresh = try await evaluator.evaluate(policy, on: problems, split: .heldOut, weightsHash: "w")
+        for (count, expectedBatches) in [(8, 2), (12, 2)] {
+            reported.samples.withLock { $0 = 0 }
+            for episode in fresh.greedy.prefix(count) {
+                evaluator.known[episode.problem.id] = Completion(
+                    tokens: episode.turns[1].tokens, logprobs: try #require(episode.turns[1].logprobs), drawnLogprobs: Logprobs([]),
+                    stopReason: episode.stopReason)
+            }
+            let again = try await evaluator.evaluate(policy, on: problems, split: .heldOut, weightsHash: "w")
+            #expect(again.greedy == fresh.greedy && again.result == fresh.result && batches == expectedBatches)
+            #expect(reported.samples.withLock { $0 } == 12 - count)
+        }
+    }
+
+    @Test("a gate plans by the pace of the answers that it has computed")
+    func pace() {
+        func affordable(_ uncached_P: [Int]) -> Int { RunExecution.affordableProblems(uncached_P, done: 2, timeRatio: 2) }
+        #expect(affordable([2, 2, 2, 2, 2, 2]) == 4 && affordable([1, 1, 1, 1, 1, 1]) == 4)
+        #expect(affordable([1, 1, 2, 2, 2, 2]) == 3 && affordable([2, 2, 1, 1, 1, 1]) == 6 && affordable([0, 0, 2]) == 3)
+    }
+
+    @Test("responses of format 1 are read, and written as they were")
+    func goldenResponses() throws {
+        let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/responses-1")
+        let responses = try KeptResponses.File.responses(in: folder)
+        #expect(responses.values.map(\.tokens) == [[7, 0]] && responses.values.map(\.logprobs) == [[-0.1, -2.5]])
+        let stored = try String(contentsOf: folder.appendingPathComponent("responses.json"), encoding: .utf8)
+        #expect(try jsonText(KeptResponses.File(responses)) + "\n" == stored)
+    }
+
     @Test("a calibration of format 1 is read, and written as it was")
     func golden() throws {
         let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appendingPathComponent("Fixtures/calibration-1")

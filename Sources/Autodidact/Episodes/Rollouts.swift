@@ -17,6 +17,8 @@ package struct Rollouts: Sendable {
     private let watch: @Sendable (Verdict) throws -> Void
     /// Whether a prompt that leaves no room for a response counts as wrong, and is no error.
     private var admitsOverlong = false
+    /// The greedy responses that the policy has given before, which are only judged; for greedy rollouts of one turn.
+    package var known: [Problem.ID: Completion] = [:]
 
     /// Rollouts whose time is charged to the given phases.
     ///
@@ -145,14 +147,22 @@ package struct Rollouts: Sendable {
     private func firstTurns(
         _ groups: [[InteractionState]], origins: [RolloutOrigin], options: SamplingOptions, lastIsGreedy: Bool
     ) async throws -> [Completion] {
-        let requests = zip(groups, origins).map { SamplingRequest(prompt: $0[0].prompt, count: $0.count, key: $1.key) }
-        let completions = try await decoding.completions(
-            of: requests, asking: groups.map { $0[0].problem.question }, options: options, lastIsGreedy: lastIsGreedy, by: policy)
-        for (index, group) in groups.enumerated() where index >= completions.count || completions[index].count != group.count {
-            let got = index < completions.count ? completions[index].count : 0
-            throw RolloutError.wrongNumberOfCompletions(problem: group[0].problem.id, wanted: group.count, got: got)
+        precondition(known.isEmpty || options.temperature == 0, "only greedy responses are known in advance")
+        let asked = zip(groups, origins).filter { group, _ in known[group[0].problem.id] == nil }
+        let requests = asked.map { SamplingRequest(prompt: $0[0].prompt, count: $0.count, key: $1.key) }
+        var drawn: ArraySlice<[Completion]> = []
+        if !asked.isEmpty {
+            drawn += try await decoding.completions(
+                of: requests, asking: asked.map { $0.0[0].problem.question }, options: options, lastIsGreedy: lastIsGreedy, by: policy)
         }
-        return completions.flatMap { $0 }
+        return try groups.flatMap { group -> [Completion] in
+            let problem = group[0].problem.id
+            let completions = known[problem].map { Array(repeating: $0, count: group.count) } ?? drawn.popFirst() ?? []
+            guard completions.count == group.count else {
+                throw RolloutError.wrongNumberOfCompletions(problem: problem, wanted: group.count, got: completions.count)
+            }
+            return completions
+        }
     }
 
     /// Steps all environments concurrently, so that a batching verifier receives all responses together.

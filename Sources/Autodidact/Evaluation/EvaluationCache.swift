@@ -35,8 +35,12 @@ package final class EvaluationCache: Sendable {
         entry(of: state, on: problem, temperature: 0, samples: 1)?.greedy
     }
 
-    /// Keeps greedy episodes.
-    package func keep(greedy episodes: [Episode], of state: ModelState) {
+    /// Keeps the greedy episodes that have a verdict; a gate asks for the others again, and limits their number.
+    package func keep(judged episodes: [Episode], of state: ModelState) {
+        keep(greedy: episodes.filter { $0.verdict.reward != nil }, of: state)
+    }
+
+    private func keep(greedy episodes: [Episode], of state: ModelState) {
         entries.withLock { entries in
             for episode in episodes { entries[Key(state: state, temperature: 0, problem: episode.problem.id)] = ([episode], episode) }
         }
@@ -64,19 +68,32 @@ extension Evaluator {
     func evaluate(
         _ weights: PolicySnapshot, of policy: any TrainablePolicy, on problems: [Problem], cache: EvaluationCache
     ) async throws -> EvaluationResult {
-        let state = EvaluationCache.ModelState(weightsHash: weights.weightsHash, frequencyPenalty: settings.frequencyPenalty)
-        func known(_ problem: Problem) -> EvaluationCache.Entry? {
-            cache.entry(of: state, on: problem, temperature: settings.temperature, samples: settings.samplesPerProblem)
-        }
-        let missing = problems.filter { known($0) == nil }
+        func cached() -> [EvaluationCache.Entry] { problems.compactMap { entry(of: weights.weightsHash, on: $0, in: cache) } }
+        let missing = problems.filter { !hasAnswer(of: weights.weightsHash, to: $0, in: cache) }
         if !missing.isEmpty {
             try await policy.restore(weights)
-            cache.keep(try await evaluate(policy, on: missing, split: .heldOut, weightsHash: weights.weightsHash), of: state, on: missing)
+            var rest = self
+            rest.earlierVerdicts = cached().flatMap(\.samples).map(\.verdict).filter { $0.reward != nil }
+            let added = try await rest.evaluate(policy, on: missing, split: .heldOut, weightsHash: weights.weightsHash)
+            cache.keep(added, of: state(of: weights.weightsHash), on: missing)
         }
-        let all = problems.compactMap(known)
+        let all = cached()
         return evaluation(
             of: problems, samples: all.map(\.samples), greedy: all.compactMap(\.greedy), split: .heldOut, weightsHash: weights.weightsHash,
             context: policy.contextLength
         ).result
+    }
+
+    /// Whether the cache has all that this evaluator asks of some weights on a problem.
+    func hasAnswer(of weightsHash: String, to problem: Problem, in cache: EvaluationCache) -> Bool {
+        entry(of: weightsHash, on: problem, in: cache) != nil
+    }
+
+    private func entry(of weightsHash: String, on problem: Problem, in cache: EvaluationCache) -> EvaluationCache.Entry? {
+        cache.entry(of: state(of: weightsHash), on: problem, temperature: settings.temperature, samples: settings.samplesPerProblem)
+    }
+
+    private func state(of weightsHash: String) -> EvaluationCache.ModelState {
+        EvaluationCache.ModelState(weightsHash: weightsHash, frequencyPenalty: settings.frequencyPenalty)
     }
 }

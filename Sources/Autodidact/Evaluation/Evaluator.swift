@@ -37,6 +37,10 @@ public struct Evaluator: Sendable {
     let maximumTokens: Int
     let meter: PhaseMeter
     let events: @Sendable (LoopEvent) -> Void
+    /// At temperature 0, the responses that the policy has given before; they are judged anew, and do not count as progress.
+    package var known: [Problem.ID: Completion] = [:]
+    /// The verdicts of an earlier part of the same evaluation, which count for the share of missing ones.
+    var earlierVerdicts: [Verdict] = []
 
     /// An evaluator for a task; all its time is charged to `evaluate`.
     ///
@@ -90,6 +94,7 @@ public struct Evaluator: Sendable {
         let responsesPerProblem = settings.samplesPerProblem + (addsGreedy ? 1 : 0)
         let total = problems.count * responsesPerProblem
         var limit = UnscorableLimit()
+        try limit.count(earlierVerdicts)
         let watch = VerdictWatch(total, within: limit, isFinal: true, of: family.verifier) { [events] in
             events(.verdictMissing(phase: .evaluate, cause: $0))
         }
@@ -97,18 +102,21 @@ public struct Evaluator: Sendable {
             events(.verdictMissing(phase: .evaluate, cause: $0))
         }
         let decoding = Decoding(of: family)
-        let rollouts = Rollouts(evaluating: policy, on: family, usage: usage, decoding: decoding, meter: meter) { verdict in
+        var rollouts = Rollouts(evaluating: policy, on: family, usage: usage, decoding: decoding, meter: meter) { verdict in
             if let reason = verdict.reasonOfMissing { try absences.note(reason) } else { try watch.note(verdict) }
         }
+        rollouts.known = known
         let origins = problems.map { RolloutOrigin(weightsHash: weightsHash, key: Self.root("sample")(named: $0.id)) }
+        var progress = Progress(total: problems.count { known[$0.id] == nil } * responsesPerProblem)
         // In a multi-turn environment a response is a whole episode, and each turn is sampled separately.
-        let work = LongWork("evaluating", of: total, "responses", isCountedBelow: usage.maximumTurns == 1)
+        let work = LongWork("evaluating", of: progress.total, "responses", isCountedBelow: usage.maximumTurns == 1)
         defer { work.end() }
-        var progress = Progress(total: total)
         func report(_ groups: [[Episode]]) throws {
             try family.verifier.confirm()
             try limit.count(groups.joined().map(\.verdict).filter { $0.reasonOfMissing == nil })
-            progress.add(groups)
+            let computed = groups.map { $0.filter { known[$0.problem.id] == nil } }
+            if computed.joined().isEmpty { return }
+            progress.add(computed)
             work.reach(progress.done)
             events(.progress(phase: .evaluate, done: progress.done, total: progress.total, tokens: progress.tokens))
         }

@@ -116,6 +116,8 @@ struct RunExecution: Sendable {
         // Without a finalist there is nothing to decide, and responses may cost money.
         if loop.policy.learnsNotes && base.weightsHash == candidate.weightsHash { count = min(count, 4) }
         var last: (before: EvaluationResult, after: EvaluationResult)?
+        let hashes: Set = [base.weightsHash, candidate.weightsHash]
+        let uncached_P = heldOut.map { problem in hashes.count { !evaluator.hasAnswer(of: $0, to: problem, in: loop.evaluations) } }
         while true {
             let problems = Array(heldOut.prefix(count)), before: EvaluationResult, after: EvaluationResult
             do {
@@ -132,7 +134,8 @@ struct RunExecution: Sendable {
             if let budget = loop.timeBudget {
                 let affordable =
                     allowance.map { Double(count) * (1 + 0.9 * ($0.gate - $0.meter.spent).multiple(of: $0.meter.spent - spentBefore)) }
-                    ?? Double(count) * budget.evaluation / max(budget.elapsed - began, 1e-9)
+                    ?? Double(
+                        Self.affordableProblems(uncached_P, done: count, timeRatio: budget.evaluation / max(budget.elapsed - began, 1e-9)))
                 if affordable < Double(min(2 * count, most)) {
                     most = max(count, Int(affordable))
                     budget.fix("evaluation.problems", at: most)
@@ -141,6 +144,20 @@ struct RunExecution: Sendable {
             }
             (count, analysis, last) = (min(2 * count, most), analysis + 1, (before, after))
         }
+    }
+
+    /// The problems that fit into a multiple of the time that the first ones took, at the pace of the answers that were computed.
+    ///
+    /// - Parameter uncached_P: The answers to each problem that no cache had.
+    static func affordableProblems(_ uncached_P: [Int], done: Int, timeRatio: Double) -> Int {
+        let computed = uncached_P[..<done].reduce(0, +)
+        if computed == 0 { return uncached_P.count }
+        var left = Double(computed) * (timeRatio - 1)
+        let further = uncached_P[done...].prefix { answers in
+            left -= Double(answers)
+            return left >= 0
+        }
+        return done + further.count
     }
 
     /// Lets the recipe improve the incumbent; the policy is left at the candidate.

@@ -49,16 +49,18 @@ package struct AccuracyMeasurement: Sendable {
 /// - Parameters:
 ///   - noted: The same model with notes, and the hash of both; nil for the model as it is.
 ///   - maximumTokens: The most tokens of a response; nil for the task's limit.
+///   - known: Returns the greedy responses that the policy has given to some of the problems before.
 package func evaluation(
     of measured: MeasuredPolicy, as noted: (policy: any Policy, weightsHash: String)? = nil, on family: any TaskFamily, levels: [Int],
     settings: EvaluationSettings, maximumTokens: Int? = nil, clock: any WorldClock,
-    events: @escaping @Sendable (LoopEvent) -> Void = { _ in }
+    events: @escaping @Sendable (LoopEvent) -> Void = { _ in }, known: ([Problem]) throws -> [Problem.ID: Completion] = { _ in [:] }
 ) async throws -> AccuracyMeasurement {
     try settings.validate(prefix: "")
     let room = maximumTokens ?? family.card.maximumResponseTokens
-    let evaluator = Evaluator(
+    var evaluator = Evaluator(
         family: family, levels: levels, settings: settings, maximumTokens: room + 1, meter: PhaseMeter(clock: clock), events: events)
     let problems = try evaluator.problems(.heldOut)
+    evaluator.known = try known(problems)
     let end = EarlyEnd()
     var evaluation = try await evaluator.evaluate(
         noted?.policy ?? measured.policy, on: problems, split: .heldOut, weightsHash: noted?.weightsHash ?? measured.weightsHash,

@@ -227,7 +227,8 @@ public struct EvalRequest: Sendable, Hashable, Codable {
                 settings: EvaluationSettings(
                     problems: problems ?? usual.problems, samplesPerProblem: samplesPerProblem ?? usual.samplesPerProblem,
                     temperature: usual.temperature),
-                maximumTokens: room, listing: listing, addsProbabilities: addsProbabilities, environment: environment)
+                maximumTokens: room, listing: listing, addsProbabilities: addsProbabilities,
+                keepingRunID: named.compactMap(\.storedRunID).last, environment: environment)
             return try await AnswerFile.keeping(file, notify: environment.notify) { try await measure(work, programs) }
         }
     }

@@ -29,6 +29,9 @@ struct EvaluatedModel {
         return run.id.hasPrefix(name) ? nil : card?.improvement
     }
 
+    /// Its run, or that of the language model beside its predictor; nil if the store has none.
+    var storedRunID: String? { result?.run?.id ?? winner?.storedRunID }
+
     /// The rows that it was trained, validated or tested on.
     func knownRows() throws -> KnownRows { try winner?.knownRows() ?? result?.knownRows() ?? KnownRows() }
 }

@@ -2,6 +2,7 @@ import Autodidact
 import Foundation
 import Remote
 import Reports
+import RunStore
 import Systems
 import TaskLibrary
 import Texts
@@ -24,6 +25,8 @@ struct PreparedEvaluation: Sendable {
     let listing: URL?
     /// Whether that file gets each label's probability.
     let addsProbabilities: Bool
+    /// The run beside which the greedy responses of the second policy are kept; nil if neither policy is a run in the store.
+    let keepingRunID: String?
     let environment: RunEnvironment
 
     /// The policies as they answer; if the first has notes, both are decoded in the same way.
@@ -42,7 +45,12 @@ struct PreparedEvaluation: Sendable {
         let labels = try listedLabels()
         var (measurements, settings) = ([AccuracyMeasurement](), settings)
         for (policy, model) in zip(policies, models) {
-            let measurement = try await measure(policy, as: model, on: measurements.isEmpty ? task : comparedTask, settings: settings)
+            let measurement =
+                if measurements.isEmpty {
+                    try await measure(policy, as: model, on: task, settings: settings)
+                } else {
+                    try await measureCompared(policy, as: model, settings: settings)
+                }
             if let note = measurement.note { environment.notify(note) }
             if let failure = measurement.failure, policies.count > 1 { throw failure }
             measurements.append(measurement)
@@ -95,16 +103,34 @@ struct PreparedEvaluation: Sendable {
         return try LabelProbabilities.labels(in: task.family.responseSpace, scoredBy: model.policy)
     }
 
-    private func measure(_ measured: MeasuredPolicy, as model: AnsweringModel, on task: OpenedTask, settings: EvaluationSettings)
-        async throws
+    /// Measures the second policy; if it only answers greedily, the responses that are kept beside any run are not computed again.
+    private func measureCompared(_ measured: MeasuredPolicy, as model: AnsweringModel, settings: EvaluationSettings) async throws
         -> AccuracyMeasurement
     {
+        guard settings.temperature == 0, let keepingRunID, let store = try environment.openStore(),
+            let kept = try await KeptResponses(
+                by: model.policy, weightsHash: model.weightsHash, on: comparedTask.family, in: store, notify: environment.notify)
+        else { return try await measure(measured, as: model, on: comparedTask, settings: settings) }
+        var known: [Problem.ID: Completion] = [:]
+        let measurement = try await measure(measured, as: model, on: comparedTask, settings: settings) { problems in
+            known = try kept.read(for: problems, beside: try store.allRunIDs())
+            let count = problems.count { known[$0.id] != nil }
+            if count > 0 { environment.notify("Reusing \(counted(count, "response")) that \(shortName(model.name)) has given before.") }
+            return known
+        }
+        try kept.add(measurement.greedy.filter { known[$0.problem.id] == nil }, beside: keepingRunID)
+        return measurement
+    }
+
+    private func measure(
+        _ measured: MeasuredPolicy, as model: AnsweringModel, on task: OpenedTask, settings: EvaluationSettings,
+        known: ([Problem]) throws -> [Problem.ID: Completion] = { _ in [:] }
+    ) async throws -> AccuracyMeasurement {
         let view = display(of: model)
         defer { view.close() }
         return try await evaluation(
             of: measured, as: (model.policy, model.weightsHash), on: task.family, levels: levels, settings: settings,
-            maximumTokens: maximumTokens, clock: environment.world.clock
-        ) { view.receive($0) }
+            maximumTokens: maximumTokens, clock: environment.world.clock, events: { view.receive($0) }, known: known)
     }
 
     /// The display of a model's progress.

@@ -28,6 +28,9 @@ package struct Winner: Sendable {
         case exported(TrainedResult)
     }
 
+    /// The run of the language model if it is in the store; nil for an export.
+    var storedRunID: String? { if case .stored = source { runID } else { nil } }
+
     static let folderName = "predictor"
     /// The name of its card in an export whose `README.md` is the language model's.
     private static let cardName = "PREDICTOR.md"

@@ -3,7 +3,7 @@ import Backends
 import Foundation
 import Reports
 package import RunStore
-import TaskLibrary
+package import TaskLibrary
 import Texts
 
 /// The place in the store for the calibration of a run's greedy responses, so that `apply` and `export` measure it only once.
@@ -30,18 +30,12 @@ package struct KeptCalibration {
     package init?(of run: RunOverview, in store: RunStore, by policy: any Policy, on problems: [Problem], of task: OpenedTask) async throws
     {
         // Those verifiers can change without a new version.
-        let judge = task.rowTask?.table.rowVerifier.card.judge ?? .rules
-        guard let local = policy as? EmbeddedPolicy, judge == .rules else { return nil }
-        let (penalty, stopTokens) = (await local.greedyPenalty, await local.stopTokens)
-        let model: [String] = [run.weightsHash, "\(PrecisionInForce(local.model))", "\(penalty)", "\(stopTokens.sorted())"]
-        // The file decides the labels or the grammar that responses follow.
-        let rules: [String] = [
-            task.file?.contentHash ?? "", "\(task.family.card.maximumCompletionTokens)",
-            try jsonText(Versions.all(for: task.family, template: nil)),
-        ]
+        guard let local = policy as? EmbeddedPolicy, task.judgeKind == .rules else { return nil }
+        let responses = try await local.greedyKey(weightsHash: run.weightsHash, on: task.family)
+        let rules: [String] = [task.file?.contentHash ?? "", try jsonText(Versions.all(for: task.family, template: nil))]
         let rows: [String] = try problems.map { "\(try policy.prompt(asking: $0.question)) \($0.reference)" }
         folder = store.taskFolder(of: run.id)
-        key = ContentHash.hexadecimal(of: try jsonText([model, rules, rows]))
+        key = ContentHash.hexadecimal(of: try jsonText([[responses], rules, rows]))
     }
 
     /// Reads the calibration; nil if there is none for these responses.
@@ -62,4 +56,9 @@ package struct KeptCalibration {
             notify("note: the calibration is not kept for the next time: \(error)")
         }
     }
+}
+
+extension OpenedTask {
+    /// The source of the verdicts, which decides what may be kept.
+    package var judgeKind: RowVerifierCard.Judge { rowTask?.table.rowVerifier.card.judge ?? .rules }
 }

@@ -33,9 +33,10 @@ extension RunStore {
         defer { try? FileManager.default.removeItem(at: work) }
         let folder = work.appendingPathComponent(name)
         let result = try copy(runIDs, to: folder)
+        let responses = Set(runIDs.map { responsesFolder(of: $0).path })
         for source in [files].compactMap(\.self) + runIDs.map(taskFolder).filter(SystemDisk().exists) {
             let target = folder.appendingPathComponent(source.pathComponents.suffix(2).joined(separator: "/"))
-            try StoreError.wrapping { () throws(DiskError) in try copyTree(source, to: target) }
+            try StoreError.wrapping { () throws(DiskError) in try copyTree(source, to: target, except: responses) }
         }
         var whole = folder
         if destination.pathExtension == "tar" {
@@ -54,8 +55,9 @@ extension RunStore {
         return result
     }
 
-    /// Copies a file, or a folder with all in it.
-    private func copyTree(_ source: URL, to target: URL) throws(DiskError) {
+    /// Copies a file, or a folder with all in it but the excluded paths.
+    private func copyTree(_ source: URL, to target: URL, except excluded: Set<String>) throws(DiskError) {
+        if excluded.contains(source.path) { return }
         let disk = artifacts.disk
         guard FileManager.default.fileExists(atPath: source.path + "/") else {
             try disk.writeAtomically(try disk.read(source), to: target)
@@ -63,7 +65,7 @@ extension RunStore {
         }
         try disk.createDirectory(target)
         for name in try disk.contents(of: source) {
-            try copyTree(source.appendingPathComponent(name), to: target.appendingPathComponent(name))
+            try copyTree(source.appendingPathComponent(name), to: target.appendingPathComponent(name), except: excluded)
         }
     }
 

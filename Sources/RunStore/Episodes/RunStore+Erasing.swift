@@ -6,9 +6,9 @@ import Texts
 extension RunStore {
     /// Removes all prompts, responses and tokens of finished runs from the files of the store, freed pages and write-ahead log included.
     ///
-    /// A run loses its episodes, their problems, the examples of its summary, the quotations in that summary's caveats, and its report in
-    /// `reports`. It keeps its weights, decisions and evaluations, which name a problem by a hash. A name that no run has counts as a
-    /// deleted run, whose bytes may still be on disk.
+    /// A run loses its episodes, their problems, the examples of its summary, the quotations in that summary's caveats, its report in
+    /// `reports`, and the responses that are kept beside it. It keeps its weights, decisions and evaluations, which name a problem by a
+    /// hash. A name that no run has counts as a deleted run, whose bytes may still be on disk.
     ///
     /// The database is rewritten, unless all runs are erased already. The last step notes each run in the folder `erased`, so a call
     /// after a crash or an error does all that is left.
@@ -19,6 +19,8 @@ extension RunStore {
         let pending = try database.read("find texts to erase") { db in
             try runIDs.filter { try !disk.exists(erasureNote(of: $0)) || holdsTexts($0, in: db) }
         }
+        // An evaluation may have kept responses beside a run that is erased already.
+        for runID in runIDs { try StoreError.wrapping { () throws(DiskError) in try removeDurably(responsesFolder(of: runID)) } }
         guard !pending.isEmpty else { return }
         for runID in pending { try removeErasureNote(of: runID) }
         try database.write("erase the texts of runs") { db in
