@@ -1,4 +1,5 @@
 // Prints the tokens a second that llama.cpp samples, with its own sampler and no other language in the loop.
+// A second number leaves out the time of the sampler, which draws on one thread.
 //
 // usage: llama_sample MODEL.gguf THREADS SEQUENCES PROMPT NEW RUNS f16|bf16|f32 flash|plain
 // The best of RUNS, or of fewer once 5 seconds have passed. The last two choose the KV cache's type and the form of attention.
@@ -21,8 +22,12 @@ static void append(llama_batch *batch, llama_token token, int position, int sequ
     batch->logits[i] = needs_logits;
 }
 
-// Seconds for `count` new tokens after random prompts.
-static double sample(struct llama_context *context, int sequences, int prompt, int count) {
+typedef struct {
+    double total, decoding;
+} Seconds;
+
+// The time for `count` new tokens after random prompts.
+static Seconds sample(struct llama_context *context, int sequences, int prompt, int count) {
     int vocabulary = llama_vocab_n_tokens(llama_model_get_vocab(llama_get_model(context)));
     struct llama_sampler *sampler = llama_sampler_chain_init(llama_sampler_chain_default_params());
     llama_sampler_chain_add(sampler, llama_sampler_init_dist(1));
@@ -30,14 +35,17 @@ static double sample(struct llama_context *context, int sequences, int prompt, i
     llama_memory_clear(llama_get_memory(context), false);
     for (int s = 0; s < sequences; s++)
         for (int i = 0; i < prompt; i++) append(&batch, 1 + rand() % (vocabulary - 1), i, s, i == prompt - 1);
-    int64_t start = llama_time_us();
+    int64_t start = llama_time_us(), decoding = 0;
     for (int step = 0; step < count; step++) {
+        int64_t before = llama_time_us();
         if (llama_decode(context, batch) != 0) exit(1);
+        llama_synchronize(context);
+        decoding += llama_time_us() - before;
         batch.n_tokens = 0;
         for (int s = 0; s < sequences; s++)
             append(&batch, llama_sampler_sample(sampler, context, step == 0 ? (s + 1) * prompt - 1 : s), prompt + step, s, true);
     }
-    double seconds = (double)(llama_time_us() - start) / 1e6;
+    Seconds seconds = {(double)(llama_time_us() - start) / 1e6, (double)decoding / 1e6};
     llama_batch_free(batch);
     llama_sampler_free(sampler);
     return seconds;
@@ -61,13 +69,14 @@ int main(int count, char **arguments) {
     struct llama_context *context = llama_init_from_model(model, settings);
     if (!context) return 1;
     sample(context, 1, 1, 2);  // Brings the weights into memory.
-    double best = 1e30, total = 0;
+    Seconds best = {1e30, 1e30};
+    double total = 0;
     for (int run = 0; run < runs && total < 5; run++) {
-        double seconds = sample(context, sequences, prompt, new);
-        total += seconds;
-        if (seconds < best) best = seconds;
+        Seconds seconds = sample(context, sequences, prompt, new);
+        total += seconds.total;
+        if (seconds.total < best.total) best = seconds;
     }
-    printf("%f\n", sequences * new / best);
+    printf("%f %f\n", sequences * new / best.total, sequences * new / best.decoding);
     llama_free(context);
     llama_model_free(model);
     return 0;

@@ -23,6 +23,7 @@ WORK = [
     ("sample_tokens_per_s/1", "sampling, batch 1", "llama.cpp", "tokens/s"),
     ("sample_tokens_per_s/32", "sampling, batch 32", "llama.cpp", "tokens/s"),
     ("sample_tokens_per_s/128", "sampling, batch 128", "llama.cpp", "tokens/s"),
+    *((f"sample_tokens_per_s/{batch}", f"sampling, batch {batch}", "llama.cpp at its best", "tokens/s") for batch in (1, 32, 128)),
     ("peak_rss_mb/64", "peak memory of training, 64 × 64 tokens", "PyTorch", "MB"),
     ("peak_rss_mb/8", "peak memory of training an adapter, 8 × 256 tokens", "PEFT", "MB"),
     ("peak_rss_mb/64", "peak memory of GRPO with an adapter, 64 completions", "TRL", "MB"),
@@ -47,6 +48,11 @@ def best_of_rounds(model, side, key, unit):
 
 runs = [json.loads(line) for line in open(sys.argv[1])]
 models = list(dict.fromkeys(run["model"] for run in runs))
+# Our 8 bits also meet the faster of llama.cpp's 8 and 16 bits, in the rounds that have both.
+llama = {(run["model"], run["round"]): run for run in runs if run["side"] == "llama.cpp"}
+for (model, number), run in llama.items():
+    if quantized := llama.get((f"{model} in 8 bits", number)):
+        runs += [each | {"model": quantized["model"], "side": "llama.cpp at its best"} for each in (run, quantized)]
 print("| work | model | Autodidact | peer | | ratio | n |")
 print("|---|---|---|---|---|---|---|")
 for key, name, peer, unit in WORK:

@@ -9,6 +9,7 @@ sample: generate() of 64 new tokens after 16, for batches of 64 and 512, the bes
 sample-large: the same of 32 new tokens, in the faster precision for each batch; the best of 3, or of fewer once 5 seconds have passed.
 adapter: forward, backward and AdamW of an adapter of PEFT on 8 sequences of 256 tokens, in the faster precision, and the peak of memory.
 The gradient is accumulated over micro-batches. The fastest of them stands for all, and none begins once 10 seconds have passed.
+sample-large and adapter are timed with an allocator that keeps freed memory; the peak is that of a micro-batch before.
 """
 import json
 import resource
@@ -16,6 +17,7 @@ import sys
 import time
 
 import torch
+from allocator import keep_freed_memory
 from precision import TYPES, fastest
 from transformers import AutoModelForCausalLM
 
@@ -72,19 +74,26 @@ if work == "train":
     report("peak_rss_mb/64", peak_megabytes(), precision)
 elif work == "adapter":
     from peft import LoraConfig, get_peft_model
+    from peft.helpers import disable_input_dtype_casting
 
     precision = fastest(folder, 256, trains=True)
     model = get_peft_model(load(precision).train(), LoraConfig(r=8, lora_alpha=16, target_modules="all-linear"))
     optimizer = torch.optim.AdamW([p for p in model.parameters() if p.requires_grad], 1e-4)
     micro = 2 if model.num_parameters() < 1e9 else 1
     tokens = torch.randint(1, model.config.vocab_size, (micro, 256))
-    backward(model, tokens[:1, :8], precision)
-    optimizer.step()
-    total = 8 // micro * best_seconds(lambda: backward(model, tokens, precision), 8 // micro, 10) + seconds(optimizer.step)
-    report("adapter_train_tokens_per_s/8", 8 * 256 / total, f"{precision}, micro-batches of {micro}")
-    report("peak_rss_mb/8", peak_megabytes(), f"{precision}, micro-batches of {micro}")
+    setting = f"{precision}, micro-batches of {micro}"
+    # Otherwise each adapter converts its input to fp32, and autocast converts it back.
+    with disable_input_dtype_casting(model):
+        backward(model, tokens, precision)
+        optimizer.step()
+        report("peak_rss_mb/8", peak_megabytes(), setting)
+        keep_freed_memory()
+        total = 8 // micro * best_seconds(lambda: backward(model, tokens, precision), 8 // micro, 10) + seconds(optimizer.step)
+    report("adapter_train_tokens_per_s/8", 8 * 256 / total, setting)
 else:
     is_large = work == "sample-large"
+    if is_large:
+        keep_freed_memory()
     new, model = 32 if is_large else 64, None
     for batch in map(int, sys.argv[4:]) if is_large else (64, 512):
         precision = fastest(folder, batch, trains=False) if is_large else sys.argv[4]
