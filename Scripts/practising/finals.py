@@ -54,30 +54,31 @@ def answers(bench: Bench, test: Test, rows: list[Row], model: list[str], folder:
     return once(folder / f"{test.name}.json", evaluate)
 
 
+def verdicts(test: Test, rows: list[Row], side: Row) -> Row:
+    """The verdicts on a model's answers, in the order of the prompts."""
+    responses = [response for _, response in sorted(side["responses"].items())]
+    figures = {
+        "right": "".join(str(int(response["label"] is True)) for response in responses),
+        "cutOff": side["cutOff"],
+        "unscorable": sum(response["label"] is None for response in responses),
+        "characters": round(sum(len(response["completion"]) for response in responses) / len(responses)),
+    }
+    if has_content := test.has_content:
+        asked = {row["prompt"].strip(): row for row in rows}
+        # A response on which the check has failed would make the check of content fail too.
+        content = (
+            each["label"] is not None and (each["label"] or has_content(each["completion"], asked[each["prompt"].strip()]))
+            for each in responses
+        )
+        figures["content"] = "".join(str(int(verdict)) for verdict in content)
+    return figures
+
+
 def paired(test: Test, rows: list[Row], base: Row, result: Row) -> Row:
-    """The verdicts of both models in the order of the prompts."""
+    """The verdicts of both models."""
     if base["responses"].keys() != result["responses"].keys():
         raise ValueError(f"the saved responses of the base to {test.name} belong to other rows than those of the result")
-
-    def verdicts(side: Row) -> Row:
-        responses = [response for _, response in sorted(side["responses"].items())]
-        figures = {
-            "right": "".join(str(int(response["label"] is True)) for response in responses),
-            "cutOff": side["cutOff"],
-            "unscorable": sum(response["label"] is None for response in responses),
-            "characters": round(sum(len(response["completion"]) for response in responses) / len(responses)),
-        }
-        if has_content := test.has_content:
-            asked = {row["prompt"].strip(): row for row in rows}
-            # A response on which the check has failed would make the check of content fail too.
-            content = (
-                each["label"] is not None and (each["label"] or has_content(each["completion"], asked[each["prompt"].strip()]))
-                for each in responses
-            )
-            figures["content"] = "".join(str(int(verdict)) for verdict in content)
-        return figures
-
-    return {"rows": len(rows), "base": verdicts(base), "result": verdicts(result)}
+    return {"rows": len(rows), "base": verdicts(test, rows, base), "result": verdicts(test, rows, result)}
 
 
 @dataclass(frozen=True)

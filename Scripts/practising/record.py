@@ -82,6 +82,17 @@ def timing_table(entries: dict[str, Row]) -> list[str]:
     return table("timing | ms a sampled token | ms a trained token | speed-up", rows)
 
 
+def peer_table(entries: dict[str, Row]) -> list[str]:
+    rows: list[list[object]] = []
+    for entry in entries.values():
+        base = entries.get(f"{entry['setting']}-base")
+        for point in entry.get("checkpoints", []):
+            gains = [gain(point[key], base[key]) if base else "" for key in ("right", "content")]
+            cost = [entry["cores"], round(point["seconds"] / 60), point["steps"]]
+            rows.append([entry["name"], *cost, len(point["right"]), accuracy(point["right"]), *gains, point["characters"]])
+    return table("peer | cores | minutes on each | steps | n | accuracy | gain | gain in content | characters", rows)
+
+
 def final_table(entries: dict[str, Row]) -> list[str]:
     def cells(before: Row, after: Row) -> list[object]:
         gains = [gain(after[key], before[key]) if key in after else "" for key in ("right", "content")]
@@ -112,4 +123,4 @@ def tables(entries: dict[str, Row]) -> str:
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
-    return "\n".join(lines + answering_tables(entries) + timing_table(entries) + final_table(entries))
+    return "\n".join(lines + answering_tables(entries) + timing_table(entries) + peer_table(entries) + final_table(entries))

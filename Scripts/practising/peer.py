@@ -1,0 +1,61 @@
+"""The experiments with TRL's GRPO on puzzles. Processor time limits them, and their names state their settings."""
+
+import re
+import sys
+from dataclasses import dataclass
+from pathlib import Path
+
+from improving.jobs import Row
+from improving.measurement import saved_output
+
+from .experiments import Bench
+from .finals import answers, verdicts
+from .settings import GYM, HERE, SETTINGS
+from .tests import validation
+
+FORM = "puzzles-trl-RATE-MINUTESm[-2cores][-Nproblems][-continuous][-seedN]"
+NAME = re.compile(
+    r"puzzles-trl-(?P<rate>[1-9](?:\.\d+)?e-\d)-(?P<minutes>[1-9]\d*)m(?:-(?P<cores>[2-9])cores)?"
+    r"(?:-(?P<problems>[1-9]\d*)problems)?(?P<continuous>-continuous)?(?:-seed(?P<seed>\d+))?"
+)
+# The minutes after which the adapter is saved, besides the end.
+CHECKPOINTS = (30, 60, 120, 180)
+
+
+@dataclass(frozen=True)
+class PeerTrial:
+    """TRL's GRPO, and then the program's greedy answers to all validation rows with each checkpoint. No finished step is repeated."""
+
+    name: str
+    minutes: int
+    cores: int
+    # Further options of trl_grpo.py.
+    options: tuple[str, ...]
+    setting: str = "puzzles"
+
+    def train(self, rows: Path, folder: Path) -> list[Row]:
+        setting = SETTINGS[self.setting]
+        times = [minutes for minutes in CHECKPOINTS if minutes < self.minutes] + [self.minutes]
+        command = ["env", f"PYTHONPATH={HERE.parent}", sys.executable, "-B", "-m", "practising.trl_grpo", str(rows), str(folder)]
+        command += ["--model", setting.model, "--reward", str(GYM / "reward.py"), "--maximum-tokens", str(setting.maximum_tokens)]
+        command += [*self.options, "--cores", str(self.cores), "--minutes", *map(str, times)]
+        return list(saved_output(folder / "trained.json", command)["checkpoints"])
+
+    def measure(self, bench: Bench) -> Row:
+        setting, test, folder = SETTINGS[self.setting], validation(self.setting), bench.work / self.name
+        train, _ = setting.write(bench.data, folder)
+        rows, checkpoints = test.make(bench.data), []
+        for checkpoint in self.train(train, folder):
+            adapter = folder / f"step-{checkpoint['steps']}"
+            answered = answers(bench, test, rows, ["--model", setting.model, "--adapter", str(adapter)], adapter, self.cores)
+            checkpoints.append(checkpoint | verdicts(test, rows, answered))
+        return {"cores": self.cores, "checkpoints": checkpoints}
+
+
+def peer_trial(name: str) -> PeerTrial | None:
+    """The trial with this name; None if the name has another form."""
+    if not (match := NAME.fullmatch(name)):
+        return None
+    options = [f"--{key}={match[key]}" for key in ("rate", "problems", "seed") if match[key]]
+    options += ["--continuous"] if match["continuous"] else []
+    return PeerTrial(name, int(match["minutes"]), int(match["cores"] or 1), tuple(options))
