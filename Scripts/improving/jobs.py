@@ -16,6 +16,7 @@ Kind = Literal["labels", "sets", "scores", "fields", "entities", "passages", "te
 Answerer = Callable[[list[Row]], list[str]]
 
 VALIDATION_SHARE = 0.15
+ENGLISH = ("sentence-transformers/all-MiniLM-L6-v2", "intfloat/e5-small-v2", "sentence-transformers/all-MiniLM-L12-v2")
 # The training of a stage of `improve`, without a clock or a gate.
 STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
 retention.tasks= evaluation.problems=16 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1""".split()
@@ -34,7 +35,8 @@ class Job:
     test_rows: int = 1000
     minutes: float = 10
     reference: Literal["peer", "given answers", "baselines"] = "peer"
-    encoder: str = "sentence-transformers/all-MiniLM-L6-v2"
+    # The encoders that `improve` chooses for the job, in its order.
+    encoders: tuple[str, ...] = ENGLISH
     model: str = "HuggingFaceTB/SmolLM2-135M-Instruct"
     # The frequency penalty of TRL's responses, where it won on validation rows; see README.md.
     penalty: float = 0
@@ -91,18 +93,18 @@ class Candidate:
     answer: Answerer
 
 
-MULTILINGUAL = "sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2"
-READER = "deepset/tinyroberta-squad2"
+MULTILINGUAL = ("sentence-transformers/paraphrase-multilingual-MiniLM-L12-v2", ENGLISH[0])
+READERS = ("deepset/tinyroberta-squad2", "distilbert/distilbert-base-cased-distilled-squad")
 LARGER = "HuggingFaceTB/SmolLM2-360M-Instruct"
 
 JOBS = {
     "banking": Job("banking-train.csv", "labels", ("text",), "category", 3080),
-    "sentiment": Job("sentiment-train.csv", "labels", ("text",), "label", encoder=MULTILINGUAL),
+    "sentiment": Job("sentiment-train.csv", "labels", ("text",), "label", encoders=MULTILINGUAL),
     "emotions": Job("emotions-train.jsonl", "sets", ("text",), "labels"),
     "similarity": Job("similarity-train.csv", "scores", ("sentence1", "sentence2"), "score"),
     "bookings": Job("bookings-train.jsonl", "fields", ("text",), "fields"),
     "entities": Job("entities-train.jsonl", "entities", ("text",), "entities"),
-    "passages": Job("passages-train.jsonl", "passages", ("context", "question"), "answer", encoder=READER),
+    "passages": Job("passages-train.jsonl", "passages", ("context", "question"), "answer", encoders=READERS),
     "descriptions": Job("descriptions-train.jsonl", "text", ("input",), "output"),
     "summaries": Job("summaries-train.jsonl", "text", ("dialogue",), "summary", 300, penalty=0.5),
     "commands": Job("commands-train.jsonl", "text", ("instruction",), "output", penalty=0.5),

@@ -5,30 +5,36 @@ import argparse
 import json
 import os
 import time
+from collections.abc import Callable
 from pathlib import Path
 
 import torch
+from peers.allocator import keep_freed_memory
 
 from .jobs import JOBS, Job, Row
 from .sentences import BiEncoder, Classifier, CrossEncoder, SetClassifier
 from .spans import Reader, Tagger
-from .tuning import Contest, Learner, search
+from .tuning import Contest, Learner, Source, search
 from .writing import Writer
 
 
-def learners(job: Job, rows: list[Row]) -> list[Learner]:
-    """The encoders that can learn a job; none if its answers must be written."""
+def families(job: Job, rows: list[Row], precision: str) -> list[list[Learner]]:
+    """Each kind of learner that can learn a job, on each of its encoders; none if its answers must be written."""
+
+    def on_encoders(kind: Callable[..., Learner], *details: object) -> list[Learner]:
+        return [kind(job, Source(name, precision), *details) for name in job.encoders]
+
     match job.kind:
         case "labels":
-            return [Classifier(job, sorted({row[job.answer] for row in rows}))]
+            return [on_encoders(Classifier, sorted({row[job.answer] for row in rows}))]
         case "sets":
-            return [SetClassifier(job, sorted({label for row in rows for label in row[job.answer]}))]
+            return [on_encoders(SetClassifier, sorted({label for row in rows for label in row[job.answer]}))]
         case "scores":
-            return [BiEncoder(job), CrossEncoder(job)]
+            return [on_encoders(BiEncoder), on_encoders(CrossEncoder)]
         case "entities" | "fields":
-            return [Tagger(job, rows)]
+            return [on_encoders(Tagger, rows)]
         case "passages":
-            return [Reader(job)]
+            return [on_encoders(Reader)]
     return []
 
 
@@ -36,16 +42,17 @@ def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("job", choices=[name for name, job in JOBS.items() if job.reference == "peer"])
     parser.add_argument("seconds", type=float)
-    parser.add_argument("--precision", choices=["bf16", "fp32"], default="fp32", help="that of TRL")
+    parser.add_argument("--precision", choices=["bf16", "fp32"], default="fp32", help="that of the matrix products")
     parser.add_argument("--test-rows", type=int, help="the number of test rows (default: the job's)")
     options = parser.parse_args()
     if "TASKS" not in os.environ:
         parser.error("set TASKS to the folder of the tasks")
     tasks = Path(os.environ["TASKS"])
     job = JOBS[options.job]
+    keep_freed_memory()
     torch.manual_seed(1)
     contest = Contest(job, tasks)
-    if encoders := learners(job, contest.train):
+    if encoders := families(job, contest.train, options.precision):
         began = time.monotonic()
         best = search(contest, encoders, options.seconds)
         validation = contest.trials

@@ -1,20 +1,27 @@
 """Encoders that mark parts of a text: entities, the values of fields, or the answer to a question."""
 # mypy: disable-error-code="import-not-found"
 
+import functools
 import json
 import re
 from dataclasses import dataclass
 from typing import Any
 
 import torch
+from sklearn.feature_extraction import DictVectorizer
 from torch.nn import functional
 from transformers import AutoModel, AutoModelForQuestionAnswering
 
+from .blending import Criterion, Logits, Predictor
 from .jobs import Job, Row
-from .tuning import Contest, Learner
+from .tuning import Contest, Learner, Source
+from .words import one_against_rest, token_terms
 
 IGNORED = -100
-LONGEST_ANSWER = 30
+# In characters.
+LONGEST_ANSWER = 150
+# Lowers the logit of an answer that begins or ends inside a token.
+INSIDE_PENALTY = 2.0
 
 
 @dataclass
@@ -35,17 +42,20 @@ def locate(part: str, text: str, taken: list[Span]) -> Span | None:
 
 
 class Tagger(Learner):
-    """BIO tags of tokens, decoded by Viterbi's algorithm: 0 is outside, an odd tag begins a type, and the next continues it."""
+    """BIO tags of tokens, decoded by Viterbi's algorithm: 0 is outside, an odd tag begins a type, and the next continues it.
+
+    The encoders of a blend must cut texts into the same tokens.
+    """
 
     rates = (1.5e-4, 4e-4)
     batch = 16
 
-    def __init__(self, job: Job, rows: list[Row]) -> None:
+    def __init__(self, job: Job, source: Source, rows: list[Row]) -> None:
         self.job = job
         self.types = sorted({kind for row in rows for kind, _ in self.parts(row)})
         tags = torch.arange(1 + 2 * len(self.types))
-        encoder = AutoModel.from_pretrained(job.encoder)
-        super().__init__(job, encoder, torch.nn.Linear(encoder.config.hidden_size, len(tags)))
+        encoder = AutoModel.from_pretrained(source.name)
+        super().__init__(job, source, encoder, torch.nn.Linear(encoder.config.hidden_size, len(tags)))
         allowed = (tags == 0) | (tags % 2 == 1) | ((tags[:, None] + 1) // 2 == tags // 2)
         self.transitions = torch.where(allowed, 0.0, -torch.inf)
 
@@ -53,13 +63,18 @@ class Tagger(Learner):
         answer = row[self.job.answer]
         return list(answer.items()) if self.job.kind == "fields" else [(entity["type"], entity["text"]) for entity in answer]
 
-    def states(self, rows: list[Row]) -> list[tuple[Any, list[list[int]]]]:
-        """The states and the offsets of each row's tokens, without special ones."""
-        texts = [row[self.job.inputs[0]] for row in rows]
-        tokens = self.tokenizer(texts, padding=True, truncation=True, return_offsets_mapping=True, return_tensors="pt")
-        offsets = tokens.pop("offset_mapping")
-        states = self.encoder(**tokens).last_hidden_state
-        return [(states[row, real], offsets[row, real].tolist()) for row, real in enumerate(offsets[..., 1] > 0)]
+    def tokens(self, rows: list[Row], **options: Any) -> Any:
+        return self.tokenizer([row[self.job.inputs[0]] for row in rows], truncation=True, return_offsets_mapping=True, **options)
+
+    def offsets(self, rows: list[Row]) -> list[list[list[int]]]:
+        """The offsets of each row's tokens, without special ones."""
+        return [[[start, end] for start, end in offsets if end > 0] for offsets in self.tokens(rows)["offset_mapping"]]
+
+    def states(self, rows: list[Row]) -> list[Any]:
+        """The states of the same tokens."""
+        tokens = self.tokens(rows, padding=True, return_tensors="pt")
+        is_real = tokens.pop("offset_mapping")[..., 1] > 0
+        return [states[real] for states, real in zip(self.encode(**tokens), is_real, strict=True)]
 
     def tags(self, row: Row, offsets: list[list[int]]) -> list[int]:
         """The tags of a row's tokens; a row whose answer is not in its text teaches nothing."""
@@ -75,12 +90,11 @@ class Tagger(Learner):
                 tags[index] = 2 * self.types.index(kind) + (2 if place else 1)
         return tags
 
-    def examples(self, rows: list[Row], encoded: list[Any]) -> tuple[Any, Any]:
-        tags = [tag for row, (_, offsets) in zip(rows, encoded, strict=True) for tag in self.tags(row, offsets)]
-        return torch.cat([states for states, _ in encoded]), torch.tensor(tags)
+    def targets(self, rows: list[Row]) -> Any:
+        return torch.tensor([tag for row, offsets in zip(rows, self.offsets(rows), strict=True) for tag in self.tags(row, offsets)])
 
     def fit_head(self, contest: Contest) -> None:
-        states, tags = self.examples(contest.train, self.infer(contest.train, self.states))
+        states, tags = torch.cat(self.infer(contest.train, self.states)), self.targets(contest.train)
         optimizer = torch.optim.AdamW(self.head.parameters(), lr=3e-3)
         for _ in range(8):
             for part in torch.randperm(len(tags)).split(256):
@@ -89,8 +103,24 @@ class Tagger(Learner):
                 optimizer.zero_grad()
 
     def loss(self, rows: list[Row]) -> Any:
-        states, tags = self.examples(rows, self.states(rows))
-        return functional.cross_entropy(self.head(states), tags)
+        return functional.cross_entropy(self.head(torch.cat(self.states(rows))), self.targets(rows))
+
+    def logits(self, rows: list[Row]) -> Logits:
+        return [self.head(states) for states in self.states(rows)]
+
+    def criterion(self, rows: list[Row]) -> Criterion:
+        return functools.partial(functional.cross_entropy, target=self.targets(rows), reduction="sum")
+
+    def terms(self, rows: list[Row]) -> list[dict[str, str]]:
+        located = zip((row[self.job.inputs[0]] for row in rows), self.offsets(rows), strict=True)
+        return [terms for text, offsets in located for terms in token_terms([text[start:end] for start, end in offsets])]
+
+    def on_words(self, rows: list[Row]) -> Predictor:
+        vectorizer, tags = DictVectorizer(), self.targets(rows)
+        is_known = tags != IGNORED
+        features = vectorizer.fit_transform(self.terms(rows))[is_known.numpy()]
+        model = one_against_rest(features, functional.one_hot(tags[is_known], len(self.transitions)), cost=0.1)
+        return lambda asked: list(model(vectorizer.transform(self.terms(asked))).split([len(each) for each in self.offsets(asked)]))
 
     def response(self, text: str, logits: Any, offsets: list[list[int]]) -> str:
         best = torch.where(torch.arange(len(self.transitions)) == 0, 0.0, -torch.inf)
@@ -111,21 +141,20 @@ class Tagger(Learner):
             return json.dumps({span.type: text[span.start : span.end] for span in spans})
         return json.dumps([{"text": text[span.start : span.end], "type": span.type} for span in spans])
 
-    def answer(self, rows: list[Row]) -> list[str]:
-        encoded = zip(rows, self.infer(rows, self.states), strict=True)
-        return [self.response(row[self.job.inputs[0]], self.head(states).detach(), offsets) for row, (states, offsets) in encoded]
+    def responses(self, rows: list[Row], logits: Logits) -> list[str]:
+        return list(map(self.response, (row[self.job.inputs[0]] for row in rows), logits, self.offsets(rows)))
 
 
 class Reader(Learner):
     """The start and the end of an answer, by a model that has such a head; long passages are read in overlapping windows."""
 
-    name = "reader"
+    kind = "reader"
     rates = (1e-5, 3e-5)
     batch = 8
 
-    def __init__(self, job: Job) -> None:
-        model = AutoModelForQuestionAnswering.from_pretrained(job.encoder)
-        super().__init__(job, model.base_model, model.qa_outputs)
+    def __init__(self, job: Job, source: Source) -> None:
+        model = AutoModelForQuestionAnswering.from_pretrained(source.name)
+        super().__init__(job, source, model.base_model, model.qa_outputs)
 
     def fit_head(self, contest: Contest) -> None:
         """Keeps the pretrained head."""
@@ -135,12 +164,15 @@ class Reader(Learner):
         passages, questions = ([row[column] for row in rows] for column in self.job.inputs)
         options = {"truncation": "only_second", "max_length": 384, "stride": 96, "return_overflowing_tokens": True}
         tokens = self.tokenizer(questions, passages, padding=True, return_offsets_mapping=True, return_tensors="pt", **options)
-        logits = self.head(self.encoder(tokens["input_ids"], attention_mask=tokens["attention_mask"]).last_hidden_state)
+        logits = self.head(self.encode(input_ids=tokens["input_ids"], attention_mask=tokens["attention_mask"]))
         windows = []
         for window, row in enumerate(tokens["overflow_to_sample_mapping"].tolist()):
             inside = torch.tensor([part == 1 for part in tokens.sequence_ids(window)])
             windows.append((row, logits[window, inside], tokens["offset_mapping"][window, inside].tolist()))
         return windows
+
+    def places(self, row: Row) -> list[tuple[int, int]]:
+        return [match.span() for match in re.finditer(re.escape(row[self.job.answer]), row[self.job.inputs[0]])]
 
     def loss(self, rows: list[Row]) -> Any:
         """The negative log-likelihood of all places at which a window has the answer, since rows state no offset."""
@@ -148,21 +180,40 @@ class Reader(Learner):
         for index, logits, offsets in self.windows(rows):
             starts = {start: token for token, (start, _) in enumerate(offsets)}
             ends = {end: token for token, (_, end) in enumerate(offsets)}
-            places = [match.span() for match in re.finditer(re.escape(rows[index][self.job.answer]), rows[index][self.job.inputs[0]])]
+            places = self.places(rows[index])
             logprobs = logits.log_softmax(0)
             terms = [logprobs[starts[start], 0] + logprobs[ends[end], 1] for start, end in places if start in starts and end in ends]
             if terms:
                 total = total - torch.stack(terms).logsumexp(0)
         return total / len(rows)
 
-    def read(self, rows: list[Row]) -> list[str]:
-        found: list[list[tuple[float, str]]] = [[] for _ in rows]
+    def logits(self, rows: list[Row]) -> Logits:
+        """The logits of being the answer's first and last character, since readers differ in their tokens."""
+        found = [torch.full((len(row[self.job.inputs[0]]), 2), -torch.inf) for row in rows]
         for index, logits, offsets in self.windows(rows):
-            scores = logits[:, 0, None] + logits[None, :, 1]
-            scores = scores.where(torch.ones_like(scores).triu().tril(LONGEST_ANSWER - 1).bool(), -torch.inf)
-            first, last = divmod(int(scores.argmax()), len(offsets))
-            found[index].append((float(scores.max()), rows[index][self.job.inputs[0]][offsets[first][0] : offsets[last][1]]))
-        return [max(answers)[1] for answers in found]
+            spread = [
+                (character, start_logit - INSIDE_PENALTY * (character > start), end_logit - INSIDE_PENALTY * (character < end - 1))
+                for (start_logit, end_logit), (start, end) in zip(logits.tolist(), offsets, strict=True)
+                for character in range(start, end)
+            ]
+            characters, values = torch.tensor(spread).split([1, 2], 1)
+            found[index].scatter_reduce_(0, characters.long().expand(-1, 2), values, "amax")
+        # White space belongs to no token.
+        return [logits.nan_to_num(neginf=float(logits[logits.isfinite()].min())) for logits in found]
 
-    def answer(self, rows: list[Row]) -> list[str]:
-        return self.infer(rows, self.read)
+    def criterion(self, rows: list[Row]) -> Criterion:
+        lengths, places = [len(row[self.job.inputs[0]]) for row in rows], [torch.tensor(self.places(row)) for row in rows]
+
+        def loss(logits: Any, spans: Any) -> Any:
+            logprobs = logits.log_softmax(0)
+            return -(logprobs[spans[:, 0], 0] + logprobs[spans[:, 1] - 1, 1]).logsumexp(0)
+
+        return lambda joined: sum(loss(logits, spans) for logits, spans in zip(joined.split(lengths), places, strict=True) if len(spans))
+
+    def responses(self, rows: list[Row], logits: Logits) -> list[str]:
+        def read(row: Row, logits: Any) -> str:
+            ends = functional.pad(logits[:, 1], (0, LONGEST_ANSWER - 1), value=-torch.inf).unfold(0, LONGEST_ANSWER, 1)
+            first, further = divmod(int((logits[:, :1] + ends).argmax()), LONGEST_ANSWER)
+            return str(row[self.job.inputs[0]][first : first + further + 1])
+
+        return list(map(read, rows, logits))

@@ -84,7 +84,7 @@ def varied(method: str, key: str, *values: float) -> tuple[str, ...]:
 
 
 ONLY_BASELINE_TUNED = "only the baseline's learning rate was tuned"
-ASPL = f"aspl:generations=1,labels=400,problems=10000,stepsPerRound=15,learningRate=0.001,embeddings={JOBS['banking'].encoder}"
+ASPL = f"aspl:generations=1,labels=400,problems=10000,stepsPerRound=15,learningRate=0.001,embeddings={JOBS['banking'].encoders[0]}"
 MORE_GOALS = "sft:problems=250,generations=1,learningRate=0.001"
 
 TRIALS = {
