@@ -207,8 +207,12 @@ def with_seeds(first: Trial, seeds: int = 2) -> list[Trial]:
     return [first, *(reseeded(first, seed) for seed in range(2, seeds + 1))]
 
 
-def on_puzzles(label: str, changes: str) -> Trial:
-    return Trial("puzzles", label, "grpo", f"{changes} learningRate=3e-5")
+def on_puzzles(label: str, changes: str, recipe: str = "grpo") -> Trial:
+    return Trial("puzzles", label, recipe, f"{changes} learningRate=3e-5")
+
+
+ENGINE = f"{SHORTCUTS['vocabulary']} {SHORTCUTS['8bit']}"
+REVISITS = "problemsPerStep=16 samplesPerProblem=4 revisits=3 pairsPerProblem=2 remembers=false decaySteps=2"
 
 
 FAST_PUZZLES = fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=640)
@@ -232,9 +236,9 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(trial("instructions", method, 3e-5, responses=3200) for method in METHODS),
     *(fast_trial(setting, "3e-5", "learningRate=3e-5") for setting in ("instructions", "puzzles", "programs", "word-problems")),
     *with_seeds(FAST_PUZZLES),
-    *with_seeds(on_puzzles("engine", f"steps=20 problemsPerStep=4 {SHORTCUTS['vocabulary']} {SHORTCUTS['8bit']}")),
-    *with_seeds(on_puzzles("batches", f"steps=5 {SHORTCUTS['batches']}")),
-    reseeded(trial("puzzles", "grpo", 3e-5)),
+    *with_seeds(on_puzzles("engine", f"steps=20 problemsPerStep=4 {ENGINE}"), seeds=4),
+    *with_seeds(on_puzzles("revisits", f"steps=10 {REVISITS} {ENGINE}", "practice"), seeds=4),
+    *with_seeds(trial("puzzles", "grpo", 3e-5), seeds=4)[1:],
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
     *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),
