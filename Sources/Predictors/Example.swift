@@ -56,6 +56,9 @@ struct Example: Sendable {
         return all
     }
 
+    /// The texts as one, as models on words read them; stored models depend on it.
+    var wholeText: String { texts.joined(separator: "\n") }
+
     /// The words, each with a space before it unless it is the first or touches the previous one.
     var spacedWords: [String] {
         words.enumerated().map { index, word in

@@ -1,5 +1,5 @@
 import Autodidact
-import TaskLibrary
+package import TaskLibrary
 import Tensors
 
 /// The models that a search has trained, their blend, and the choice among them on the validation rows.
@@ -8,7 +8,7 @@ struct Leaderboard {
     struct Entry {
         /// Such as `frozen encoder`.
         let kind: String
-        /// The name of the pretrained encoder; nil for a linear model on words.
+        /// The name of the pretrained encoder; nil for a model on words.
         let base: String?
         let card: Predictor.Card.Entry
         let member: Member
@@ -108,12 +108,16 @@ struct Leaderboard {
         return abs(lead) > standardError(of: first, against: second) + 1e-9 ? lead > 0 : first.loss < second.loss
     }
 
+    /// Whether `SpeedRule` lets a candidate answer in place of the best.
+    func accepts(_ candidate: Candidate, beside best: Candidate) -> Bool {
+        SpeedRule.accepts(lag: best.value - candidate.value, standardError: standardError(of: candidate, against: best), rows: rows.count)
+    }
+
     private func standardError(of first: Candidate, against second: Candidate) -> Double {
         guard let measure else {
             return Double(zip(first.statistics, second.statistics).count { $0 != $1 }).squareRoot() / Double(rows.count)
         }
-        let difference = measure.comparison(of: first.statistics, with: second.statistics).difference
-        return (difference.high - difference.low) / (2 * 1.96)
+        return measure.standardError(of: first.statistics, against: second.statistics)
     }
 
     private func blend(of members: [Entry]) throws -> Blend { try Blend(members.map(\.logits), on: examples, space: space) }
@@ -150,6 +154,14 @@ struct Leaderboard {
 
     private func value(of statistics: [[Double]]) -> Double {
         measure?.value(of: statistics) ?? statistics.joined().reduce(0, +) / Double(max(1, statistics.count))
+    }
+}
+
+extension JobMeasure {
+    /// The standard error of the paired difference between two models, from the statistics of their answers to the same rows.
+    package func standardError(of first: [[Double]], against second: [[Double]]) -> Double {
+        let difference = comparison(of: first, with: second).difference
+        return (difference.high - difference.low) / (2 * 1.96)
     }
 }
 

@@ -8,6 +8,7 @@ import Tensors
 /// One of the models whose logits a predictor adds.
 enum Member: Sendable {
     case words(WordModel)
+    case network(WordNetwork)
     case encoder(EncoderFeatures, TaskHead)
 
     /// The vectors that its head reads; nil for words.
@@ -33,6 +34,7 @@ enum Member: Sendable {
         }
         switch self {
         case .words(let model): return "words-" + digest(model.classifier.arrays.sorted { $0.key < $1.key }.flatMap(\.value))
+        case .network(let network): return Self.networkPrefix + digest(network.arrays.sorted { $0.key < $1.key }.flatMap(\.value))
         case .encoder(_, let head): return "encoder-" + digest(head.weights + head.biases)
         }
     }
@@ -54,6 +56,13 @@ enum Member: Sendable {
         }
         let file = try SafetensorsFile(folder.appending(path: SafetensorsCollection.fileName))
         let arrays = Dictionary(uniqueKeysWithValues: try file.tensorNames.map { ($0, try file.floats($0)) })
+        if folder.lastPathComponent.hasPrefix(Self.networkPrefix) {
+            guard Distillation.kinds.contains(space.kind), let network = WordNetwork(arrays: arrays, outputs: space.width) else {
+                throw Predictor.damage(of: folder)
+            }
+            self = .network(network)
+            return
+        }
         guard let classifier = WordClassifier(arrays: arrays, analyzer: WordModel.analyzer(for: space), outputs: space.width) else {
             throw Predictor.damage(of: folder)
         }
@@ -62,10 +71,13 @@ enum Member: Sendable {
 
     /// Writes the model, whose logits have these names, into a folder that exists.
     func save(to folder: URL, names: [String]) throws {
-        switch self {
-        case .words(let model):
-            let tensors = model.classifier.arrays.map { ($0.key, [$0.value.count], $0.value) }
+        func write(_ arrays: [String: [Float]]) throws {
+            let tensors = arrays.map { ($0.key, [$0.value.count], $0.value) }
             try SafetensorsWriter.write(tensors: tensors, to: folder.appending(path: SafetensorsCollection.fileName))
+        }
+        switch self {
+        case .words(let model): try write(model.classifier.arrays)
+        case .network(let network): try write(network.arrays)
         case .encoder(let features, let head):
             try features.checkpoint.save(with: head, for: features.input, names: names, to: folder)
         }
@@ -79,6 +91,8 @@ enum Member: Sendable {
         switch self {
         case .words(let model):
             return (examples.map(model.logits), Set(examples.indices.filter { model.cuts(examples[$0]) }), nil)
+        case .network(let network):
+            return (space.divided(network.logits(of: examples), among: examples), [], nil)
         case .encoder(let features, let head):
             let tokens = examples.map(features.tokens)
             let truncated = Set(tokens.indices.filter { tokens[$0].isTruncated })
@@ -91,7 +105,18 @@ enum Member: Sendable {
         }
     }
 
+    /// The multiplications by weights in its answer to a row, which measure its speed without a clock.
+    func multiplications(for example: Example) -> Int {
+        switch self {
+        case .words(let model): model.multiplications(for: example)
+        case .network(let network): network.multiplications(for: example)
+        case .encoder(let features, _): features.tokens(of: example).count * features.checkpoint.model.parameters.count
+        }
+    }
+
     static let checksumFile = "SHA256SUMS"
+    /// The start of the name of a network's folder, by which it is told from a linear model.
+    static let networkPrefix = "network-"
 
     /// The digests of a folder's weights, as `sha256sum` prints them.
     private static func checksums(in folder: URL) throws -> Data {

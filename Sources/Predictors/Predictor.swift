@@ -21,7 +21,7 @@ package struct Prediction: Sendable, Hashable {
     package let embedding: [Float]?
 }
 
-/// A model that answers with a task head and writes no text: a linear model on words, an encoder, or a blend of such models.
+/// A model that answers with a task head and writes no text: a model on words, an encoder, or a blend of such models.
 package struct Predictor: Sendable {
     /// The file that describes a stored predictor; each member has a folder beside it.
     struct Card: Sendable, Codable {
@@ -29,7 +29,7 @@ package struct Predictor: Sendable {
             /// The kind of model with the encoder that it started from, for people.
             let name: String
             let folder: String
-            /// Nil for a linear model on words.
+            /// Nil for a model on words.
             let input: TaskHead.Input?
             /// The factor of its logits.
             var weight: Float = 1
@@ -48,7 +48,9 @@ package struct Predictor: Sendable {
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
             // A program that reads only earlier formats would ignore these parts, and answer differently.
             let isRecent = codec.isRecent || output.readsWholeTexts != nil
-            format = codec.callsTools ? 5 : isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
+            let hasNetwork = members.contains { $0.folder.hasPrefix(Member.networkPrefix) }
+            format =
+                hasNetwork ? 6 : codec.callsTools ? 5 : isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
             self.codec = codec
             self.output = output
@@ -57,8 +59,8 @@ package struct Predictor: Sendable {
         }
     }
 
-    private let card: Card
-    private let members: [Member]
+    let card: Card
+    let members: [Member]
     private let cores: Cores
     /// Predictions take whole cores, so they stay off the threads of Swift's tasks.
     private let queue = DispatchQueue(label: "autodidact.predictor")
@@ -68,6 +70,7 @@ package struct Predictor: Sendable {
     package var codec: AnswerCodec { card.codec }
     /// Whether it has learned answers that nobody gave.
     package var isSelfTrained: Bool { card.round != nil }
+    package var hasEncoder: Bool { card.members.contains { $0.input != nil } }
 
     /// The arithmetic of its encoders on this processor if their weights have 8 bits; else nil.
     package var roundedArithmetic: Arithmetic? { members.lazy.compactMap(\.roundedArithmetic).first }
@@ -127,6 +130,11 @@ package struct Predictor: Sendable {
         return prompts.prefix(max(short.count, 16 * cores.count))
     }
 
+    /// The blended logits of each row.
+    func logits(of examples: [Example]) throws -> [[Float]] {
+        Blend.sum(try members.map { try $0.logits(of: examples, in: card.output, cores: cores).rows }, weights: card.members.map(\.weight))
+    }
+
     private func predict(_ prompts: [String]) throws -> [Prediction] {
         let space = card.output
         let examples = prompts.map { Example(texts: codec.texts(in: $0), target: nil, kind: space.kind, division: space.wordDivision) }
@@ -162,8 +170,8 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard 1...5 ~= format else {
-                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 5; use a newer release")
+            guard 1...6 ~= format else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 6; use a newer release")
             }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {

@@ -7,6 +7,8 @@ struct WordModel: Sendable {
 
     func logits(of example: Example) -> [Float] { Self.texts(of: example, in: space).flatMap(classifier.scores) }
 
+    func multiplications(for example: Example) -> Int { Self.texts(of: example, in: space).map(classifier.multiplications).reduce(0, +) }
+
     static func analyzer(for space: OutputSpace) -> TextFeatures.Analyzer {
         space.kind == .entities ? .listed : space.readsWholeTexts == true ? .wholeNgrams : .ngrams
     }
@@ -16,7 +18,7 @@ struct WordModel: Sendable {
 
     /// The classifier's input at each position; stored models depend on it.
     private static func texts(of example: Example, in space: OutputSpace) -> [String] {
-        guard space.kind == .entities else { return [example.texts.joined(separator: "\n")] }
+        guard space.kind == .entities else { return [example.wholeText] }
         let words = ["^", "^"] + example.words.map { $0.text.lowercased() } + ["$", "$"]
         let shapes = ["^", "^"] + example.words.map { shape(of: $0.text) } + ["$", "$"]
         return (2..<words.count - 2).map { index in

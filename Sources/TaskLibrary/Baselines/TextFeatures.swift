@@ -15,6 +15,12 @@ package struct TextFeatures: Sendable {
         case listed
     }
 
+    /// A feature of a text, with its TF-IDF value there.
+    package struct Term: Sendable {
+        package let feature: Int
+        package let value: Float
+    }
+
     /// The features of one text: ids in order of first appearance, and the factors that scale each group to unit length.
     struct Vector: Sendable {
         let ids: [Int32]
@@ -33,6 +39,9 @@ package struct TextFeatures: Sendable {
     private let features: [Int32]
     let termLimit: Int
     private let analyzer: Analyzer
+
+    /// The number of features.
+    package var count: Int { weights.count }
 
     /// Builds the vocabulary of the texts, and returns it with their vectors.
     ///
@@ -74,6 +83,12 @@ package struct TextFeatures: Sendable {
     /// The vector of a text; terms outside the vocabulary are left out.
     func vector(of text: String) -> Vector { vector(of: Terms(of: text, analyzer: analyzer, limit: termLimit)) }
 
+    /// The same vector as a list of its features.
+    package func terms(of text: String) -> [Term] {
+        let vector = vector(of: text)
+        return vector.ids.enumerated().map { Term(feature: Int($1), value: weights[Int($1)] * vector.scale(at: $0)) }
+    }
+
     /// Whether the limit leaves out words of a text.
     func cuts(_ text: String) -> Bool {
         analyzer == .ngrams && 2 * text.utf8.count > termLimit && Terms(of: text, analyzer: analyzer, limit: termLimit).isCut
@@ -108,18 +123,24 @@ package struct TextFeatures: Sendable {
 }
 
 extension TextFeatures {
-    /// The hash bucket of each feature.
-    var buckets: [Int] {
-        var buckets = [Int](repeating: 0, count: weights.count)
-        for (bucket, feature) in features.enumerated() where feature >= 0 { buckets[Int(feature)] = bucket }
-        return buckets
+    /// The features that occur in the most of these texts, up to a limit.
+    package init(of texts: [String], analyzer: Analyzer, featureLimit: Int) {
+        self = Self.fit(texts, analyzer: analyzer, featureLimit: featureLimit).features
     }
 
-    /// Stored features; nil if the parts do not fit together.
-    init?(buckets: [Int], weights: [Float], termLimit: Int, analyzer: Analyzer) {
-        guard buckets.count == weights.count, buckets.allSatisfy({ 0..<Terms.bucketCount ~= $0 }), 1...1_000 ~= termLimit else {
-            return nil
-        }
+    /// The features as named arrays; terms appear only as hash buckets.
+    package var arrays: [String: [Float]] {
+        var buckets = [Float](repeating: 0, count: weights.count)
+        for (bucket, feature) in features.enumerated() where feature >= 0 { buckets[Int(feature)] = Float(bucket) }
+        return ["buckets": buckets, "idf": weights, "term_limit": [Float(termLimit)]]
+    }
+
+    /// Stored features; nil if the arrays do not fit together.
+    package init?(arrays: [String: [Float]], analyzer: Analyzer) {
+        guard let buckets = arrays["buckets"]?.compactMap({ Int(exactly: $0) }), let weights = arrays["idf"],
+            let termLimit = arrays["term_limit"]?.first.flatMap({ Int(exactly: $0) }),
+            buckets.count == weights.count, buckets.allSatisfy({ 0..<Terms.bucketCount ~= $0 }), 1...1_000 ~= termLimit
+        else { return nil }
         var features = [Int32](repeating: -1, count: Terms.bucketCount)
         for (feature, bucket) in buckets.enumerated() { features[bucket] = Int32(feature) }
         self.init(weights: weights, features: features, termLimit: termLimit, analyzer: analyzer)

@@ -66,6 +66,9 @@ package struct WordClassifier: Sendable {
     /// The score of each output.
     package func scores(of text: String) -> [Float] { Self.floats(scores(of: features.vector(of: text))[...], count: classCount) }
 
+    /// The multiplications by weights in the scores of a text.
+    package func multiplications(for text: String) -> Int { features.vector(of: text).ids.count * classCount }
+
     /// Whether it reads only the beginning of a text.
     package func cuts(_ text: String) -> Bool { features.cuts(text) }
 
@@ -147,25 +150,22 @@ package struct WordClassifier: Sendable {
 extension WordClassifier {
     /// The whole model as named arrays; terms appear only as hash buckets.
     package var arrays: [String: [Float]] {
-        [
-            "buckets": features.buckets.map { Float($0) }, "idf": features.weights, "term_limit": [Float(features.termLimit)],
-            "weight": features.weights.indices.flatMap { Self.floats(weights[($0 * width)...], count: classCount) },
-            "bias": Self.floats(biases[...], count: classCount),
-        ]
+        var arrays = features.arrays
+        arrays["weight"] = features.weights.indices.flatMap { Self.floats(weights[($0 * width)...], count: classCount) }
+        arrays["bias"] = Self.floats(biases[...], count: classCount)
+        return arrays
     }
 
     /// A stored model; nil if the arrays do not fit together.
     package init?(arrays: [String: [Float]], analyzer: TextFeatures.Analyzer, outputs: Int) {
-        guard let buckets = arrays["buckets"]?.compactMap({ Int(exactly: $0) }), let idf = arrays["idf"],
-            let termLimit = arrays["term_limit"]?.first.flatMap({ Int(exactly: $0) }),
-            let features = TextFeatures(buckets: buckets, weights: idf, termLimit: termLimit, analyzer: analyzer),
-            let weight = arrays["weight"], weight.count == idf.count * outputs, let bias = arrays["bias"], bias.count == outputs,
+        guard let features = TextFeatures(arrays: arrays, analyzer: analyzer),
+            let weight = arrays["weight"], weight.count == features.count * outputs, let bias = arrays["bias"], bias.count == outputs,
             arrays.values.joined().allSatisfy(\.isFinite)
         else { return nil }
         self.features = features
         classCount = outputs
         biases = Self.lanes(bias[...])
         width = biases.count
-        weights = idf.indices.flatMap { Self.lanes(weight[$0 * outputs..<($0 + 1) * outputs]) }
+        weights = features.weights.indices.flatMap { Self.lanes(weight[$0 * outputs..<($0 + 1) * outputs]) }
     }
 }

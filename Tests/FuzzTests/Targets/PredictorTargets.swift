@@ -34,7 +34,9 @@ private struct StoredPredictors: Sendable {
 
     private init() throws {
         let golden = URL(fileURLWithPath: #filePath).appending(path: "../../../ImprovementTests/Fixtures/format-6").standardized
-        for name in ["predictor", "sentence-encoder", "passage-encoder"] { try add(golden.appending(path: name)) }
+        for name in ["predictor", "sentence-encoder", "passage-encoder", "../word-network"] {
+            try add(golden.appending(path: name).standardized)
+        }
         let jobs: [(kind: JobKind, answers: [String])] = [
             (.scores, ["0.5", "4"]), (.entities, ["O B-a", "B-b O"]), (.entities, [#"[[2, 3, "a"]]"#, #"[[0, 1, "b"]]"#]),
             (.entities, [#"{"a": ["x"]}"#, #"{"b": "y"}"#]),
