@@ -75,7 +75,7 @@ extension ImprovementRequest {
         let options: KeyValuePairs<String, String?> = [
             "--test": test, "--kind": kind?.rawValue, "--prompt-field": fields.prompt, "--answer-field": fields.answer,
             "--answers": answersPath, "--embeddings": embeddings, "--sure": sure.map { "\($0)" }, "--job": job.map { "\($0)" },
-            "--time": seconds < Self.defaultSeconds ? "\(Int(seconds.rounded(.up)))s" : nil,
+            "--prefer": prefer?.rawValue, "--time": seconds < Self.defaultSeconds ? "\(Int(seconds.rounded(.up)))s" : nil,
         ]
         return "autodidact improve \(file.shellWord) --by encoder" + options.map { CommandPlaces.option($0.key, $0.value) }.joined()
     }

@@ -20,6 +20,14 @@ public enum ImprovementMeans: String, Sendable, Hashable, Codable, CaseIterable 
     case encoder
 }
 
+/// The quality by which an improvement chooses the model that answers.
+public enum ImprovementPreference: String, Sendable, Hashable, Codable, CaseIterable {
+    /// The best model on the held-out rows.
+    case accuracy
+    /// The quickest predictor that is within the noise of the best model.
+    case speed
+}
+
 /// A request to improve a model on a file within a time limit: all arguments of `autodidact improve`.
 ///
 /// It owns no algorithm. It recognises the job, writes ordinary `RunRequest`s that fit the time, records them, and tests the result.
@@ -93,6 +101,8 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var embeddings: String?
     /// The share of the sure answers that must be right, such as 0.97, for which a threshold is certified; nil for none.
     public var sure: Double?
+    /// The quality that chooses the model which answers; nil for accuracy.
+    public var prefer: ImprovementPreference?
     /// The chance of a false certificate, if the rounds of a server share the usual 5 %.
     package var sureRisk: Double?
     /// The job to learn if the file is a log of several, by its place in the order of size, from 1; nil for the largest.

@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import Predictors
 import Reports
 import TaskLibrary
 
@@ -48,6 +49,14 @@ struct JobScoring {
 
     /// Such a value for people, as `chrF 41.2` or `93.0 %`.
     func text(of value: Double) -> String { primary.map { "\($0.name) \($0.text(of: value))" } ?? Figures.percent(value) }
+
+    /// The standard error of the difference in that value from other episodes on the same problems.
+    func standardError(of episodes: [Episode], against others: [Episode]) -> Double {
+        if let primary {
+            return primary.standardError(of: primary.statistics(ofEpisodes: episodes), against: primary.statistics(ofEpisodes: others))
+        }
+        return Double(zip(episodes, others).count { $0.verdict.isCorrect != $1.verdict.isCorrect }).squareRoot() / Double(episodes.count)
+    }
 
     /// The lead in that value over other episodes on the same problems, with its two-sided p-value.
     func comparison(of episodes: [Episode], with others: [Episode]) -> (lead: Double, pValue: Double) {

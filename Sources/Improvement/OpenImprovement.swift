@@ -57,6 +57,9 @@ final class OpenImprovement {
         self.store = store
         self.host = host
         self.watch = watch
+        if request.prefer == .speed && request.contestedCodec(of: prepared.job) == nil {
+            note("--prefer speed has no effect: it chooses among predictors, and only a language model is improved here")
+        }
     }
 
     /// Reopens an improvement; its clock resumes from its last record.
@@ -267,6 +270,7 @@ final class OpenImprovement {
         }
         result.winner = measured.predictor?.name
         if measured.predictor?.isEarlier == true { result.keepsEarlier = true }
+        if measured.predictor?.isEarlier == false { result.tradeoff = record.contest?.speed?.tradeoff }
         if let trials = record.contest?.trials, !trials.isEmpty { result.trials = trials }
         (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary())
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)

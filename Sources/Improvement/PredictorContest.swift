@@ -26,6 +26,8 @@ struct PredictorContest {
         var allowsTrial: Bool?
         /// The language model's short first training, which shows whether it can catch up with the predictor; nil if none is planned.
         var briefTrial: BriefTrial?
+        /// The choice of `--prefer speed`; nil before it, and without the option.
+        var speed: SpeedChoice?
     }
 
     let open: OpenImprovement
@@ -93,43 +95,23 @@ struct PredictorContest {
             encoders = try await request.fetchEncoders(for: job, environment: environment, pausing: &watch)
             open.watch = watch
         }
-        let left = max(0, state.deadline - open.watch.seconds)
+        let distils = request.prefer == .speed && PredictorSearch.hasStudent(for: codec.kind) && !encoders.isEmpty
+        let left = max(0, state.deadline - (distils ? Self.studentShare * (state.deadline - state.began) : 0) - open.watch.seconds)
         if request.from ?? request.fromWinner != nil, let reason = Self.objection(toContinuing: job) {
-            open.note("no cheap model was tried: \(reason)")
-        } else if left > 0 || state.trials.isEmpty {
-            if left > 0 || request.means == .encoder {
-                environment.notify("Trying cheap models, for up to \(Figures.seconds(left))")
-            } else {
-                // The model on words takes about a second, and often beats a language model that has so little time.
-                encoders = []
-                open.note("the language model needs all the time, so no encoder was tried; give it more --time, or add --by encoder")
-            }
-            var saved: Double = state.savedValue ?? -.infinity
-            var search = PredictorSearch(
-                job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: left, clock: environment.world.clock
-            ) { trial, newBest in
-                let leading: Double = open.record.contest?.savedValue ?? -.infinity
-                // Rounds that begin from a model as good as the saved one are judged as they would be without a stop.
-                if trial.round == 0 && trial.value >= saved { saved = -.infinity }
-                let kept: Predictor? = trial.value > saved ? newBest : nil
-                if let kept {
-                    if kept.isSelfTrained, let replaced = try best(), !replaced.isSelfTrained {
-                        try replaced.save(to: open.folder.givenPredictorFolder)
-                    }
-                    try kept.save(to: folder)
-                    open.record.contest?.savedValue = trial.value
+            open.note("no cheap model was tried\(request.prefer == .speed ? ", so --prefer speed has no effect" : ""): \(reason)")
+        } else if try !hasChosenForSpeed() {
+            var search = newSearch(codec: codec, seconds: left)
+            if left > 0 || state.trials.isEmpty {
+                if left > 0 || request.means == .encoder {
+                    environment.notify("Trying cheap models, for up to \(Figures.seconds(left))")
+                } else {
+                    // The model on words takes about a second, and often beats a language model that has so little time.
+                    encoders = []
+                    open.note("the language model needs all the time, so no encoder was tried; give it more --time, or add --by encoder")
                 }
-                var shown = self.trial(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
-                shown.round = trial.round
-                if let round = trial.round, round > 0 { shown.isKept = kept != nil }
-                try add(shown)
-                if let kept, trial.value < leading {
-                    let reason = kept.isSelfTrained ? "it has learned from more rows" : "its probabilities fit better"
-                    environment.notify("It replaces the best so far: their scores differ only within the noise, and \(reason).")
-                }
+                for note in try search.run(encoders: encoders) { open.note(note) }
             }
-            search.blendsEncoders = !request.needsFastAnswers(to: job)
-            for note in try search.run(encoders: encoders) { open.note(note) }
+            if request.prefer == .speed { try chooseForSpeed(after: search, deadline: state.deadline) }
         }
         try Task.checkCancellation()
         let earlier = try earlier()
@@ -145,6 +127,37 @@ struct PredictorContest {
         open.record.contest?.testSeconds = testSeconds
         open.record.contest?.seconds = taken
         try open.save()
+    }
+
+    /// A search that records its trials, and saves each new best predictor unless the one from before a stop is ahead.
+    private func newSearch(codec: AnswerCodec, seconds: Double) -> PredictorSearch {
+        let (request, job) = (open.record.request, open.job.job)
+        var saved: Double = open.record.contest?.savedValue ?? -.infinity
+        var search = PredictorSearch(
+            job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: seconds, clock: environment.world.clock
+        ) { trial, newBest in
+            let leading: Double = open.record.contest?.savedValue ?? -.infinity
+            // Rounds that begin from a model as good as the saved one are judged as they would be without a stop.
+            if trial.round == 0 && trial.value >= saved { saved = -.infinity }
+            let kept: Predictor? = trial.value > saved ? newBest : nil
+            if let kept {
+                if kept.isSelfTrained, let replaced = try best(), !replaced.isSelfTrained {
+                    try replaced.save(to: open.folder.givenPredictorFolder)
+                }
+                try kept.save(to: folder)
+                open.record.contest?.savedValue = trial.value
+            }
+            var shown = self.trial(trial.name, value: trial.value, n: trial.n, seconds: trial.seconds, steps: trial.steps)
+            shown.round = trial.round
+            if let round = trial.round, round > 0 { shown.isKept = kept != nil }
+            try add(shown)
+            if let kept, trial.value < leading {
+                let reason = kept.isSelfTrained ? "it has learned from more rows" : "its probabilities fit better"
+                environment.notify("It replaces the best so far: their scores differ only within the noise, and \(reason).")
+            }
+        }
+        search.blendsEncoders = !request.needsFastAnswers(to: job)
+        return search
     }
 
     /// Estimates the time for so many answers from a few.
@@ -230,6 +243,7 @@ struct PredictorContest {
             environment.notify("The language model is not \(comparison.lead > 1e-9 ? "clearly " : "")ahead: \(figures).")
             return (predictor, own)
         }
+        if keepsQuickest(with: rival, against: name, with: own) { return (predictor, own) }
         environment.notify("The language model wins: \(figures).")
         try Predictor.remove(from: folder)
         return (nil, own)
@@ -248,6 +262,7 @@ struct PredictorContest {
         if isAhead, let new = try best() {
             let rival = try await self.answers(of: new).episodes(on: episodes.map(\.problem))
             isAhead = JobScoring(open.record.header).comparison(of: episodes, with: rival).pValue < 0.32
+            if isAhead && keepsQuickest(with: rival, against: "earlier result", with: episodes) { isAhead = false }
         }
         if isAhead {
             try predictor.save(to: folder)

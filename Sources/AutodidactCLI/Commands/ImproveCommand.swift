@@ -1,7 +1,7 @@
-import ArgumentParser
+public import ArgumentParser
 import Autodidact
 import Composition
-import Improvement
+public import Improvement
 import Remote
 import Reports
 import Synchronization
@@ -50,6 +50,8 @@ struct ImproveCommand: AsyncParsableCommand {
             "Certify a confidence above which at least this share of the answers is right, such as 97%.", valueName: "share"),
         transform: Share.read)
     var sure: Double?
+    @Option(help: "Choose the best model, or the quickest predictor that is within the noise of it. (default: accuracy)")
+    var prefer: ImprovementPreference?
     /// A server passes this to the process of a round.
     @Option(help: .hidden) var sureRisk: Double?
     @Option(
@@ -94,7 +96,7 @@ struct ImproveCommand: AsyncParsableCommand {
             noting.notes,
         ]
         if texts.contains(where: { $0 != nil }) || noting.by != nil || seed != nil || sure != nil || loggedJob != nil
-            || !assignments.isEmpty
+            || prefer != nil || !assignments.isEmpty
             || programs.isUnconfined || precision != nil || maximumTokens != nil || played.harness != nil || asking.isGiven
         {
             throw ValidationError("--resume continues with the file, model and time that were recorded; leave the other arguments out")
@@ -113,6 +115,7 @@ struct ImproveCommand: AsyncParsableCommand {
         (request.ask, request.answers, request.embeddings) = (asking.ask, asking.answers, asking.embeddings)
         request.from = from
         request.sure = sure
+        request.prefer = prefer
         request.sureRisk = sureRisk
         request.job = loggedJob
         request.verifier = judged.verifier
@@ -157,6 +160,8 @@ struct ImproveCommand: AsyncParsableCommand {
         }
     }
 }
+
+extension ImprovementPreference: ExpressibleByArgument {}
 
 /// The id of the improvement under way, for the message after a signal.
 private final class ImprovementName: Sendable {

@@ -37,7 +37,7 @@ extension ImprovementResult {
 
     /// The sentences that name the model which answers, the gain of self-teaching, the sure answers, and the baselines which do as well.
     private var verdicts: [String] {
-        let comparisons: [String] = [selfTeachingVerdict, sureVerdict].compactMap(\.self) + baselineVerdicts
+        let comparisons: [String] = [tradeoff?.verdict, selfTeachingVerdict, sureVerdict].compactMap(\.self) + baselineVerdicts
         guard trials != nil else { return comparisons }
         let loser = winner != nil && !runID.isEmpty ? " The language model did not win; it is run \(runID)." : ""
         return ["The \(winner ?? "language model") was chosen on the held-out rows, and gives the answers.\(loser)"] + comparisons

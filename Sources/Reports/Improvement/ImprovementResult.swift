@@ -256,6 +256,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var winner: String?
     /// The models that competed, in order; nil if only a language model was improved.
     public var trials: [Trial]?
+    /// The quality given up and the work saved by `--prefer speed`; nil without it, and unless a new predictor answers.
+    public var tradeoff: Tradeoff?
     /// True if the winner is the predictor of the continued result.
     public var keepsEarlier: Bool?
     /// The key of the measure that carries the claim; nil for accuracy.
