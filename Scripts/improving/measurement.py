@@ -9,12 +9,13 @@ import shlex
 import shutil
 import subprocess
 import sys
-from collections.abc import Iterable
+import time
+from collections.abc import Callable, Iterable
 from pathlib import Path
 
 from .jobs import Job, Row, responses_in, write_rows
 from .record import OURS, Entry, Record, conditions
-from .scoring import statistics
+from .scoring import lead, statistics, value
 
 
 def machine() -> str:
@@ -104,6 +105,33 @@ class Measurement:
         if self.job.reference == "given answers" and self.begins("peer"):
             self.lengthen_first_stage(self.improved()["stages"])
 
+    def rows_per_second(self, model: str) -> float:
+        """The pace of `apply` on one core, without the time that it takes for a single row."""
+        asked, answered = self.folder / OURS / "timed.jsonl", self.folder / OURS / "timed-answers.jsonl"
+        command = [self.options.program, "apply", model, str(asked), "--output", str(answered), "--cores", "1"]
+        seconds = []
+        for rows in (self.rows[:1], self.rows):
+            write_rows(asked, self.job.questions(rows))
+            answered.unlink(missing_ok=True)
+            began = time.perf_counter()
+            subprocess.run([*command, "--store", str(self.folder / OURS / "store")], check=True, stdout=subprocess.DEVNULL)
+            seconds.append(time.perf_counter() - began)
+        return (len(self.rows) - 1) / (seconds[1] - seconds[0])
+
+    def compare_preferences(self) -> None:
+        """Prints the primary measure and the pace of the winners of both values of --prefer; the record stays as it is."""
+        if self.options.again and (self.folder / OURS).exists():
+            shutil.rmtree(self.folder / OURS)
+        results = {"accuracy": self.improved(), "speed": self.autodidact(f"{OURS}/improve-speed", [*self.arguments(), "--prefer", "speed"])}
+        scores = {name: statistics(self.job, self.rows, self.responses(result["id"]), self.tasks) for name, result in results.items()}
+        measure = next(iter(scores["accuracy"]))
+        print(f"| `{self.name}`, --prefer | winner | {measure}, n = {len(self.rows)} | rows a second on a core |\n|---|---|--:|--:|")
+        for name, result in results.items():
+            score, pace = value(measure, scores[name][measure]), self.rows_per_second(result["id"])
+            print(f"| {name} | {result.get('winner') or 'language model'} | {score:.1f} | {pace:.0f} |")
+        difference = "{:+.1f} [{:.1f}, {:.1f}]".format(*lead(measure, scores["speed"][measure], scores["accuracy"][measure]))
+        print(f"\nLead of speed, with its 95 % interval: {difference}. Measured on: {machine()}.\n", flush=True)
+
     def run_peer(self) -> None:
         script = [str(self.options.peer)] if self.options.peer else ["-m", "improving.peer"]
         python = ["env", f"TASKS={self.tasks}", f"PYTHONPATH={Path(__file__).resolve().parent.parent}", sys.executable]
@@ -137,12 +165,12 @@ class Measurement:
         print(flush=True)
 
 
-def run_all(measurements: Iterable[Measurement]) -> list[str]:
+def run_all(measurements: Iterable[Measurement], run: Callable[[Measurement], None] = lambda each: each.run()) -> list[str]:
     """Runs each measurement even if an earlier one fails, and returns the error messages."""
     failures = []
     for measurement in measurements:
         try:
-            measurement.run()
+            run(measurement)
         except subprocess.CalledProcessError as error:
             failures.append(f"error: {shlex.join(error.cmd)} ended with exit code {error.returncode}")
     return failures
