@@ -165,7 +165,7 @@ def measure(program: list[str], tasks: Path, rounds: int, folder: Path) -> None:
     print(json.dumps({"fp32, rows a second": {name: round(len(texts) / result[0]) for name, result in in_fp32.items()}}), flush=True)
     results = []
     for _ in range(rounds):
-        results.append({"onnxruntime": peer(sessions[graph], size, texts), "autodidact": own("8bit")})
+        results.append({"onnxruntime": peer(sessions[graph], size, texts), "autodidact": own("8bit-encoders")})
         print(json.dumps({"8bit, rows a second": {name: round(len(texts) / one[0]) for name, one in results[-1].items()}}), flush=True)
     for name in in_fp32:
         speeds = spread([len(texts) / result[name][0] for result in results], 0)

@@ -30,8 +30,10 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public var promptField: String?
     /// The precision of a local model; nil for the one at which the result was tested.
     public var precision: Precision?
-    /// Whether the weights of a local model, or of a predictor's encoders, are quantised to 8 bits.
+    /// Whether the weights of a local model are quantised to 8 bits.
     public var uses8BitWeights = false
+    /// Whether a predictor's encoders are quantised to 8 bits; an error if no predictor answers.
+    public var uses8BitEncoders = false
     /// The way of answering; nil for the most probable response.
     public var solver: SolverRequest?
     /// The attempts at each row, in place of a solver; by default those of the run.
@@ -55,6 +57,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             promptField: try container.decodeIfPresent(String.self, forKey: .promptField))
         precision = try container.decodeIfPresent(Precision.self, forKey: .precision)
         uses8BitWeights = try container.decodeIfPresent(Bool.self, forKey: .uses8BitWeights) ?? false
+        uses8BitEncoders = try container.decodeIfPresent(Bool.self, forKey: .uses8BitEncoders) ?? false
         solver = try container.decodeIfPresent(SolverRequest.self, forKey: .solver)
         notes = try container.decodeIfPresent(String.self, forKey: .notes)
         attempts = try container.decodeIfPresent(AttemptRequest.self, forKey: .attempts) ?? attempts
@@ -107,6 +110,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         if !needsLanguageModel, let winner = try environment.winner(named: run, prefersRuns: true) {
             return try await apply(winner, to: destination, separator: separator, environment: environment)
         }
+        if uses8BitEncoders { throw Winner.refusalOf8BitEncoders }
         var source = try await AnswerSource(named: run, environment: environment)
         if source.card == nil { source.notebook = try notes.map(Notebook.init(file:)) }
         let manifest = source.model.run?.manifest
@@ -128,7 +132,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             if notes != nil, let noted = policy as? NotedPolicy { key += " \(noted.snapshot().weightsHash)" }
             try host.paidAnswers?.open(at: try AnswerFile.url(of: [manifest?.model ?? source.model.exactName], on: key + destination.path))
             var columns = answerer.columns
-            if resolved == nil && !needsLanguageModel && !uses8BitWeights {
+            if resolved == nil && !needsLanguageModel {
                 columns.sure = source.card?.sure
             } else if source.card?.sure != nil {
                 environment.notify(Self.noteOnSure)
@@ -147,7 +151,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
 
     /// Whether an option has no meaning for a predictor.
     private var needsLanguageModel: Bool {
-        precision != nil || solver != nil || notes != nil || attempts != AttemptRequest()
+        precision != nil || uses8BitWeights || solver != nil || notes != nil || attempts != AttemptRequest()
     }
 
     private func apply(_ winner: Winner, to destination: URL, separator: Character?, environment: RunEnvironment) async throws -> Summary {
@@ -155,7 +159,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         let survey = try RowSurvey(
             of: file, header: (winner.header.columnsOfNewRows, winner.header.kind), promptField: promptField, separator: separator,
             notify: environment.notify)
-        let predictor = try winner.opened(in8Bits: uses8BitWeights, environment: environment)
+        let predictor = try winner.opened(in8Bits: uses8BitEncoders, environment: environment)
         let sure = predictor.roundedArithmetic == nil ? winner.card.predictorSure : nil
         if sure == nil && winner.card.predictorSure != nil { environment.notify(Self.noteOnSure) }
         let labels: [String] = try addsProbabilities ? LabelProbabilities.labels(of: predictor, named: run) : []

@@ -60,6 +60,8 @@ public struct ServeRequest: Sendable {
     public var precision: Precision?
     /// Whether the weights of any source are quantised to 8 bits.
     public var uses8BitWeights = false
+    /// Whether a predictor's encoders are quantised to 8 bits; an error if no predictor answers.
+    public var uses8BitEncoders = false
     /// The bearer token that alone can read and edit the memory and roll back; nil to let `token` do that.
     public var ownerToken: Secret?
     /// The origins of web pages that may call the API, such as `https://shop.example`, or `*` for all.
@@ -152,6 +154,7 @@ public struct ServeRequest: Sendable {
         if let winner = try winner(in: environment) {
             return try await listen(as: winner, options: options, environment: environment, while: work)
         }
+        if uses8BitEncoders { throw Winner.refusalOf8BitEncoders }
         let source = try await OpenedSource(self, environment: environment, storeOption: storeOption) { try openStore(false) }
         var (request, environment) = (self, environment)
         request.solver = try attempts.solver(besides: solver, for: learning == nil ? source.run : nil, notify: environment.notify)
@@ -197,7 +200,7 @@ public struct ServeRequest: Sendable {
         var options = options
         try await addEncoder(to: &options, environment: environment)
         options.removeTemplate(of: winner.header)
-        let predictor = try winner.opened(in8Bits: uses8BitWeights, environment: environment)
+        let predictor = try winner.opened(in8Bits: uses8BitEncoders, environment: environment)
         let policy = PredictorPolicy(predictor, header: winner.header, instruction: winner.card.instruction)
         let isExport = winner.name.hasPrefix("/")
         let usual: String = isExport ? URL(fileURLWithPath: winner.name).lastPathComponent : winner.runID ?? winner.improvement

@@ -93,12 +93,31 @@ extension CommandLineTests {
                 let card = try Self.text(of: "out/predictor/autodidact-predictor.json", in: place)
                 #expect(card.contains("encoder tiny") && !card.contains("linear model on words"), "\(card)")
                 try await Self.checkProbabilities(of: id, in: place)
-                let rounded = try await place.run("eval", "--model", id, "--test", "new.csv", "--weights", "8bit")
+                let rounded = try await place.run("eval", "--model", id, "--test", "new.csv", "--weights", "8bit-encoders")
                 #expect(rounded.code == 0 && rounded.errors.contains("8-bit weights differ"), "\(rounded)")
-                try await LocalServer.with([id, "--weights", "8bit"], in: place) { server in
+                try await LocalServer.with([id, "--weights", "8bit-encoders"], in: place) { server in
                     #expect(server.program.errorsSoFar.contains("8-bit weights differ") && server.program.errorsSoFar.contains(winner))
                 }
+                for words in [["eval", "--model", id, "--test", "new.csv"], ["serve", id, "--port", "0"]] {
+                    let refused = try await Program.run(words + ["--weights", "8bit"], in: place.folder)
+                    #expect(refused.code == 2 && refused.errors.contains("no language model"), "\(refused)")
+                    #expect(refused.errors.contains("8bit-encoders"), "\(refused)")
+                }
                 try await Self.checkTravels(id, winner: winner, in: place)
+            }
+        }
+
+        @Test(
+            "--weights 8bit-encoders is refused if no predictor answers",
+            arguments: [
+                ["apply", "seedling", "rows.csv", "--output", "out.csv"], ["eval", "--model", "seedling"],
+                ["serve", "seedling", "--port", "0"], ["bench"], ["study", "rlg", "--task", "arithmetic"],
+            ])
+        func encodersWithoutPredictor(words: [String]) async throws {
+            try await Workplace.with { place in
+                try Self.writeRows(in: place)
+                let refused = try await Program.run(words + ["--weights", "8bit-encoders"], in: place.folder)
+                #expect(refused.code == 2 && refused.errors.contains("use --weights 8bit"), "\(refused)")
             }
         }
 

@@ -44,15 +44,15 @@ struct AppliedWinnerTests {
         #expect(notes.mention("has a value for 'body'"))
 
         request.output = scratch.path("c.csv")
-        request.uses8BitWeights = true
+        request.uses8BitEncoders = true
         #expect(try await request.run(in: store, environment: environment).arithmetic == nil)
         #expect(try scratch.text("c.csv") == scratch.text("b.csv"))
-        #expect(notes.mention("--weights 8bit has no effect"))
+        #expect(notes.mention("--weights 8bit-encoders has no effect"))
 
         request.output = scratch.path("d.csv")
-        request.precision = .fastest
+        (request.uses8BitEncoders, request.uses8BitWeights) = (false, true)
         let message = await refusal { _ = try await request.run(in: store, environment: environment) }
-        #expect(message.contains("no language model"))
+        #expect(message.contains("no language model") && message.contains("8bit-encoders"))
     }
 
     @Test("an apostrophe before responses is noted once, with the first row")

@@ -36,7 +36,7 @@ struct EightBitPredictorTests {
         let notes = NoteLog()
         let file = try scratch.write("new.jsonl", [#"{"text": "b m n o z"}"#])
         var request = ApplyRequest(run: Self.export.path, file: file, output: scratch.path("out.jsonl"))
-        request.uses8BitWeights = true
+        request.uses8BitEncoders = true
         let summary = try await request.run(environment: notes.environment())
         #expect(summary.winner != nil && summary.arithmetic == Self.arithmetic)
         let row = try scratch.text("out.jsonl")

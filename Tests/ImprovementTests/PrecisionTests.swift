@@ -227,7 +227,11 @@ struct PrecisionTests {
         #expect(try decoded(#"{"run": "last", "file": "a.csv", "output": "b.csv"}"#) == apply)
         #expect(try decoded(#"{"name": "seedling", "conversation": "auto", "settings": []}"#) == ModelRequest("seedling"))
         #expect(try decoded(#"{"uses8BitWeights": false}"#) == BenchRequest())
-        (apply.precision, apply.uses8BitWeights) = (.fastest, true)
+        var evaluation = EvalRequest(model: "last")
+        #expect(!String(decoding: try JSONEncoder().encode(evaluation), as: UTF8.self).lowercased().contains("encoders"))
+        evaluation.uses8BitEncoders = true
+        #expect(try JSONDecoder().decode(EvalRequest.self, from: try JSONEncoder().encode(evaluation)).uses8BitEncoders)
+        (apply.precision, apply.uses8BitWeights, apply.uses8BitEncoders) = (.fastest, true, true)
         #expect(try JSONDecoder().decode(ApplyRequest.self, from: try JSONEncoder().encode(apply)) == apply)
     }
 }

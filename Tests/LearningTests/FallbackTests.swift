@@ -197,6 +197,8 @@ struct FallbackTests {
             try await Self.improve(in: upstream, sure: nil)
             #expect(await message { $0.fallback = model }.contains("--sure"))
             #expect(await message { $0.fallback = "seedling" }.contains("openai+URL#MODEL"))
+            #expect(await message { ($0.fallback, $0.uses8BitWeights) = (model, true) }.contains("--weights would change"))
+            #expect(await message { ($0.fallback, $0.uses8BitEncoders) = (model, true) }.contains("--weights would change"))
             #expect(upstream.requests.isEmpty)
         }
     }

@@ -46,6 +46,7 @@ struct ApplyCommand: AsyncParsableCommand {
     private func request() throws -> ApplyRequest {
         var request = ApplyRequest(run: name, file: file, output: path, promptField: promptField)
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
+        request.uses8BitEncoders = precision.uses8BitEncoders
         (request.solver, request.notes) = (try solver.request(hasAttempts: attempts.isGiven), notes)
         request.attempts = attempts.request(check: solver.solver.attemptCheck)
         request.addsProbabilities = probabilities

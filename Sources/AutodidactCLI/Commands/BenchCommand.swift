@@ -40,6 +40,7 @@ struct BenchCommand: AsyncParsableCommand {
     }
 
     func validate() throws {
+        try precision.validateWithoutPredictors()
         do { try request.validate() } catch { throw ValidationError(error.description) }
         if models.folder != nil && model == nil { throw ValidationError("--models would have no effect without --model") }
         if !store.repeated.isEmpty && model == nil { throw ValidationError("--store would have no effect without --model") }

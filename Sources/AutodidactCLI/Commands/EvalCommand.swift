@@ -94,6 +94,7 @@ struct EvalCommand: AsyncParsableCommand {
             model: model, task: job.adding(to: task.own.request(task.task)), problems: problems, samplesPerProblem: samplesPerProblem)
         (request.levels, request.adapter, request.compare, request.responses) = (task.levels.numbers, adapter, compare, responses)
         (request.conversation, request.uses8BitWeights, request.precision) = (conversation, precision.uses8BitWeights, precision.products)
+        request.uses8BitEncoders = precision.uses8BitEncoders
         (request.settings, request.resumes, request.isUnconfined) = (elsewhere.assignments, resumption.resume, programs.isUnconfined)
         (request.guidance, request.notes, request.task.harness) = (guidance, notes, played.harness)
         request.addsProbabilities = probabilities

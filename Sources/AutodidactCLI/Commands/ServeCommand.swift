@@ -128,6 +128,7 @@ struct ServeCommand: AsyncParsableCommand {
             source, name: name, conversation: conversation, address: try server.listenAddress(), token: try server.token(),
             limits: server.limits, learning: try learning.request(hasSolver: isSolved))
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
+        request.uses8BitEncoders = precision.uses8BitEncoders
         (request.ownerToken, request.allowedOrigins) = (try server.ownerToken(learns: learning.isOn), server.origins)
         (request.embeddings, request.solver, request.notes, request.backendSettings) = (embeddings, solver, notes, backend)
         request.fallback = fallback

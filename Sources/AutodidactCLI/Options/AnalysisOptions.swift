@@ -42,6 +42,7 @@ struct AnalysisOptions: ParsableArguments {
     @OptionGroup var resumption: ResumptionOptions
 
     func validate() throws {
+        try precision.validateWithoutPredictors()
         if let conversation { try ConversationHelp.check(conversation) }
     }
 

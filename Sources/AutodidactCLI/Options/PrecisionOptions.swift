@@ -1,11 +1,13 @@
 public import ArgumentParser
+import Composition
 public import Tensors
 
 /// The precision of a local model's weights and products, for inference.
 struct PrecisionOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The precision of a local model's weights: exact, or 8bit for a quarter of the memory of fp32 and slightly different answers.")
+            "The precision of a local model's weights: exact, or 8bit for a quarter of the memory of fp32 and slightly different answers. "
+                + "In apply, eval and serve, 8bit-encoders runs a predictor's encoders in 8 bits.")
     )
     var weights = Weights.exact
 
@@ -19,9 +21,16 @@ struct PrecisionOptions: ParsableArguments {
     enum Weights: String, CaseIterable, ExpressibleByArgument {
         case exact
         case eightBits = "8bit"
+        case eightBitEncoders = "8bit-encoders"
     }
 
     var uses8BitWeights: Bool { weights == .eightBits }
+    var uses8BitEncoders: Bool { weights == .eightBitEncoders }
+
+    /// Refuses the weights of predictors, for a command that has none.
+    func validateWithoutPredictors() throws {
+        if uses8BitEncoders { throw ValidationError(Winner.refusalOf8BitEncoders.description) }
+    }
 }
 
 extension Precision: ExpressibleByArgument {}

@@ -52,6 +52,14 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     public var isUnconfined = false
     /// Optional, so that the request of an earlier release decodes.
     private var probabilities: Bool?
+    /// Optional for the same reason.
+    private var encodersIn8Bits: Bool?
+
+    /// Whether a predictor's encoders are quantised to 8 bits; an error if no predictor answers.
+    public var uses8BitEncoders: Bool {
+        get { encodersIn8Bits == true }
+        set { encodersIn8Bits = newValue ? true : nil }
+    }
 
     /// Whether each line of `responses` has each label's probability, in a field of its own.
     public var addsProbabilities: Bool {
@@ -261,7 +269,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         var remaining = models
         for (place, entry) in named.enumerated() {
             if let winner = entry.winner {
-                measured.append(try MeasuredPolicy(winner, in8Bits: uses8BitWeights, environment: host.environment))
+                measured.append(try MeasuredPolicy(winner, in8Bits: uses8BitEncoders, environment: host.environment))
                 continue
             }
             let model = remaining.removeFirst()

@@ -49,8 +49,9 @@ extension EvalRequest {
             return try environment.winner(named: name)
         }
         // If one side is a language model, these options are meant for that.
-        let setsEngine = precision != nil || conversation != ConversationFormat.automatic
+        let setsEngine = precision != nil || uses8BitWeights || conversation != ConversationFormat.automatic
         let needsLanguageModels = setsEngine && winners.allSatisfy { $0 != nil }
+        if uses8BitEncoders, needsLanguageModels || winners.allSatisfy({ $0 == nil }) { throw Winner.refusalOf8BitEncoders }
         return try zip(names, winners).map { try EvaluatedModel(named: $0, winner: needsLanguageModels ? nil : $1, in: environment) }
     }
 }

@@ -101,7 +101,7 @@ package struct Winner: Sendable {
     /// Reads its weights.
     package func predictor(cores: Cores) throws -> Predictor { try Predictor(folder: folder, cores: cores) }
 
-    /// Reads its weights to answer with, and notes if its answers are untested or `--weights 8bit` has no effect.
+    /// Reads its weights to answer with, and notes if its answers are untested or `--weights 8bit-encoders` has no effect.
     package func opened(in8Bits: Bool, environment: RunEnvironment) throws -> Predictor {
         if let note { environment.notify(note) }
         let exact = try predictor(cores: environment.cores)
@@ -109,7 +109,7 @@ package struct Winner: Sendable {
         let rounded = exact.in8Bits()
         environment.notify(
             rounded.roundedArithmetic == nil
-                ? "note: --weights 8bit has no effect on the \(exact.name.shown), which has no encoder"
+                ? "note: --weights 8bit-encoders has no effect on the \(exact.name.shown), which has no encoder"
                 : "note: " + PrecisionInForce.noteOn8BitWeights)
         return rounded
     }
@@ -172,8 +172,13 @@ package struct Winner: Sendable {
     static func refusal(of subject: String) -> BadInput {
         BadInput(
             "\(subject) has a predictor and no language model, which this command or one of its options needs; "
-                + "name another model, or improve again without --by encoder")
+                + "name another model, or improve again without --by encoder (--weights 8bit needs one; 8bit-encoders does not)")
     }
+
+    /// The error of `--weights 8bit-encoders` if no predictor answers.
+    package static let refusalOf8BitEncoders = BadInput(
+        "--weights 8bit-encoders is for predictors, and none answers with this command, model and options; "
+            + "for a language model, use --weights 8bit")
 }
 
 extension RunStore {

@@ -86,7 +86,7 @@ extension ServeRequest {
         let given: KeyValuePairs<String, Bool> = [
             "--solver": solver != nil, "--attempts": attempts != AttemptRequest(), "--notes": notes != nil,
             "--conversation": conversation != nil, "--adapter": changesWeights, "--precision": precision != nil,
-            "--weights": uses8BitWeights, "--context": limits.context != nil, "--sequences": limits.sequences != nil,
+            "--weights": uses8BitWeights || uses8BitEncoders, "--context": limits.context != nil, "--sequences": limits.sequences != nil,
         ]
         guard let option = given.first(where: { $0.value })?.key else { return learning != nil && result == fallback ? nil : result }
         throw BadInput("--fallback serves the answers that were certified, and \(option) would change them; leave one of them out")

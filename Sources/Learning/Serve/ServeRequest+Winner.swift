@@ -14,7 +14,7 @@ extension ServeRequest {
     /// - Throws: `BadInput` if an option needs a language model, and the source has only a predictor.
     func winner(in environment: RunEnvironment) throws -> Winner? {
         var needs: [Bool] = [learning != nil, solver != nil, attempts != AttemptRequest(), notes != nil, conversation != nil]
-        needs += [precision != nil, !adapters.isEmpty, !backendSettings.isEmpty]
+        needs += [precision != nil, uses8BitWeights, !adapters.isEmpty, !backendSettings.isEmpty]
         needs += [limits.context != nil, limits.sequences != nil]
         let meant: String
         var prefersRuns = true
