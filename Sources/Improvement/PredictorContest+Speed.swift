@@ -14,7 +14,7 @@ extension PredictorContest {
         let replaced: String?
     }
 
-    /// The share of the search that is kept back for the student.
+    /// The share of the search that is kept back for students; any language model gets the time that they leave.
     static let studentShare = 0.3
 
     /// Whether the choice is recorded and its predictor is saved; a second choice would give up more.

@@ -95,7 +95,7 @@ struct PredictorContest {
             encoders = try await request.fetchEncoders(for: job, environment: environment, pausing: &watch)
             open.watch = watch
         }
-        let distils = request.prefer == .speed && PredictorSearch.hasStudent(for: codec.kind) && !encoders.isEmpty
+        let distils = request.prefer == .speed && PredictorSearch.expectsStudent(for: codec.kind, encoders: encoders.count)
         let left = max(0, state.deadline - (distils ? Self.studentShare * (state.deadline - state.began) : 0) - open.watch.seconds)
         if request.from ?? request.fromWinner != nil, let reason = Self.objection(toContinuing: job) {
             open.note("no cheap model was tried\(request.prefer == .speed ? ", so --prefer speed has no effect" : ""): \(reason)")
@@ -204,8 +204,7 @@ struct PredictorContest {
     {
         guard let predictor = try best() else { return (true, []) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
-        let (own, rival, comparison) = try await answers(
-            to: problems, by: model, and: predictor, known: known, seconds: seconds)
+        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
         let scoring = JobScoring(open.record.header)
         let (reached, target) = (scoring.value(of: own), scoring.value(of: rival))
         let goesOn = BriefTrial.isCatchingUp(
@@ -223,13 +222,12 @@ struct PredictorContest {
     ///   - base: The same of the base model, which the winner must not be behind.
     ///   - seconds: The time for further answers.
     /// - Returns: The predictor if it has won, and the language model's answers.
-    func choose(
-        against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double
-    ) async throws -> (winner: Predictor?, heldOut: [Episode]) {
+    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double)
+        async throws -> (winner: Predictor?, heldOut: [Episode])
+    {
         guard let predictor = try best() else { return (nil, []) }
         let problems = try model.problems(.heldOut, atMost: CountLimits.items)
-        let (own, rival, comparison) = try await answers(
-            to: problems, by: model, and: predictor, known: known, seconds: seconds)
+        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
         let scoring = JobScoring(open.record.header)
         let name = "language model"
         let training = open.record.stages.reduce(0.0) { $0 + $1.summary.seconds }
@@ -250,7 +248,7 @@ struct PredictorContest {
     }
 
     /// Lets the continued result's predictor compete, and returns the seconds of its test.
-    private func enter(earlier predictor: Predictor?) async throws -> Double {
+    func enter(earlier predictor: Predictor?) async throws -> Double {
         guard let predictor else { return 0 }
         let answers = answers(of: predictor)
         let began = open.watch.seconds

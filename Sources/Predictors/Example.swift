@@ -8,6 +8,8 @@ struct Example: Sendable {
     private(set) var words: [Word]
     /// Nil if the row has no answer that a task head could give.
     var target: Target?
+    /// A teacher's logits, which a student learns in place of the target.
+    var teacherLogits: [Float]?
     let division: Word.Division?
 
     init(texts: [String], target: Target?, kind: Target.Kind, division: Word.Division? = nil) {

@@ -118,7 +118,7 @@ struct FineTuning {
                 let vectors = features.vectors(of: rows[shard], on: tape, dropout: dropout)
                 let logits = tape.adding(bias: bias, to: tape.linear(vectors, matrix))
                 let slopes = zip(space.divided(logits.values, among: batch[shard]), batch[shard]).flatMap {
-                    space.loss(of: $0, for: $1, smoothing: Self.labelSmoothing).slopes
+                    space.slopes(of: $0, for: $1, smoothing: Self.labelSmoothing)
                 }
                 tape.backward(from: logits, seed: slopes.map { $0 / Float(batch.count) })
             }

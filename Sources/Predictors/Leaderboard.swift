@@ -25,6 +25,12 @@ struct Leaderboard {
             self.pace = pace
         }
 
+        /// A member of a stored predictor, whose card has the kind and the base only in its name; an encoder's kind has two words.
+        init(_ member: Member, storedAs card: Predictor.Card.Entry, logits: [[Float]]) {
+            let base = card.input == nil ? nil : card.name.split(separator: " ", maxSplits: 2).dropFirst(2).first.map(String.init)
+            self.init(member, kind: base.map { String(card.name.dropLast($0.count + 1)) } ?? card.name, base: base, logits: logits)
+        }
+
         var hasDiverged: Bool { !logits.joined().allSatisfy(\.isFinite) }
     }
 
@@ -67,6 +73,9 @@ struct Leaderboard {
 
     /// The validation loss of a model's logits at their best temperature.
     func loss(of logits: [[Float]]) throws -> Double { try Blend([logits], on: examples, space: space).loss }
+
+    /// The mean number of multiplications by weights in a model's answers to the validation rows.
+    func multiplications(of entry: Entry) -> Int { examples.reduce(0) { $0 + entry.member.multiplications(for: $1) } / examples.count }
 
     /// Adds a model, and returns the blend that it improves; nil if there is none.
     mutating func add(_ entry: Entry) throws -> Candidate? {

@@ -57,7 +57,7 @@ enum Member: Sendable {
         let file = try SafetensorsFile(folder.appending(path: SafetensorsCollection.fileName))
         let arrays = Dictionary(uniqueKeysWithValues: try file.tensorNames.map { ($0, try file.floats($0)) })
         if folder.lastPathComponent.hasPrefix(Self.networkPrefix) {
-            guard Distillation.kinds.contains(space.kind), let network = WordNetwork(arrays: arrays, outputs: space.width) else {
+            guard WordNetwork.kinds.contains(space.kind), let network = WordNetwork(arrays: arrays, outputs: space.width) else {
                 throw Predictor.damage(of: folder)
             }
             self = .network(network)

@@ -97,6 +97,21 @@ struct OutputSpace: Sendable, Hashable, Codable {
         return (Double(value), slopes)
     }
 
+    /// The gradient from which a model learns a row: that of its loss, or of the divergence of its softened answer from a teacher's.
+    func slopes(of logits: [Float], for example: Example, smoothing: Float = 0) -> [Float] {
+        guard let taught = example.teacherLogits else { return loss(of: logits, for: example, smoothing: smoothing).slopes }
+        // The slopes of a loss are the expected answer minus the target, so any target cancels in their difference.
+        var row = example
+        switch kind {
+        case .label: row.target = .label(0)
+        case .labelSet: row.target = .labels([])
+        case .score: row.target = .score(mean)
+        case .entities, .passage: row.target = .spans([])
+        }
+        func softened(_ logits: [Float]) -> [Float] { loss(of: logits.map { $0 / Distillation.temperature }, for: row).slopes }
+        return zip(softened(logits), softened(taught)).map { $0 - $1 }
+    }
+
     /// The mean loss of some rows.
     func loss(of logits: [[Float]], for examples: [Example]) -> Double {
         zip(logits, examples).reduce(0) { $0 + loss(of: $1.0, for: $1.1).value } / Double(max(1, examples.count))

@@ -25,76 +25,64 @@ extension PredictorSearch {
         package let multiplications: Int
     }
 
-    /// Some models whose blend could answer.
-    private struct Option {
-        let entries: [Leaderboard.Entry]
-        let round: Int?
-        let multiplications: Int
-    }
+    /// The share of the students' time in which the teacher answers: if only a network on words learns, and if an encoder may.
+    private static let teachingShare = (network: 0.75, encoder: 0.4)
 
-    /// Whether a network on words can learn a kind of job from the best predictor.
-    package static func hasStudent(for kind: Target.Kind) -> Bool { Distillation.kinds.contains(kind) }
+    /// Whether a search with so many encoders should keep time back for a student.
+    package static func expectsStudent(for kind: Target.Kind, encoders: Int) -> Bool {
+        encoders > (WordNetwork.kinds.contains(kind) ? 0 : 1)
+    }
 
     /// Chooses the predictor with the fewest multiplications that `SpeedRule` accepts beside the best one.
     ///
-    /// The candidates are the members of `best` and the models of this search, each alone and with a model on words. If the choice among
-    /// them has an encoder and time is left, a student of `best` competes too; the note says why none did.
+    /// The candidates are the members of `best`, the models of this search, and students of `best`; each encoder also competes with a model
+    /// on words. The note says why a student is missing.
     package func quickest(beside best: Predictor, secondsLeft: () -> Double) throws -> (chosen: Rated, best: Rated, note: String?) {
-        let round = best.card.round
-        let own = try entries(of: best)
-        let all = own + board.entries.filter { entry in !own.contains { $0.card.folder == entry.card.folder } }
-        var counts: [String: Int] = [:]
-        func option(_ entries: [Leaderboard.Entry], round: Int?) -> Option {
-            for entry in entries where counts[entry.card.folder] == nil {
-                counts[entry.card.folder] = board.examples.reduce(0) { $0 + entry.member.multiplications(for: $1) } / board.examples.count
-            }
-            return Option(entries: entries, round: round, multiplications: entries.reduce(0) { $0 + counts[$1.card.folder, default: 0] })
-        }
-        var options: [Option] = []
-        for (place, entry) in all.enumerated() {
-            let (peers, round) = place < own.count ? (own, round) : (board.entries, nil)
-            options.append(option([entry], round: round))
-            if entry.base != nil, let words = peers.first(where: { $0.base == nil }) {
-                options.append(option([words, entry], round: round))
-            }
-        }
-        let reference = try board.candidate(of: own, round: round)
-        let rated = Rated(predictor: best, value: reference.value, multiplications: option(own, round: round).multiplications)
-        var chosen = rated
-        func offer(_ option: Option, as candidate: Leaderboard.Candidate) {
-            let isQuicker = (option.multiplications, -candidate.value) < (chosen.multiplications, -chosen.value)
-            guard option.multiplications < rated.multiplications, isQuicker, board.accepts(candidate, beside: reference) else { return }
-            chosen = Rated(predictor: candidate.predictor, value: candidate.value, multiplications: option.multiplications)
-        }
-        for option in options { offer(option, as: try board.candidate(of: option.entries, round: option.round)) }
+        var choice = try QuickestChoice(beside: best, of: try entries(of: best), on: board)
+        let note = choice.chosen.predictor.hasEncoder ? try offerStudents(to: &choice, secondsLeft: secondsLeft) : nil
+        return (choice.chosen, choice.best, note)
+    }
 
-        guard chosen.predictor.hasEncoder else { return (chosen, rated, nil) }
-        guard Self.hasStudent(for: space.kind) else {
-            return (chosen, rated, "--prefer speed distils no model for entities or passages, and chooses among those that were tried")
+    /// Lets a network on words and then the quickest encoder learn the same answers of the best predictor, if they could save work.
+    ///
+    /// - Returns: A note if the time was too short, or if a student has diverged.
+    private func offerStudents(to choice: inout QuickestChoice, secondsLeft: () -> Double) throws -> String? {
+        let hasNetwork = WordNetwork.kinds.contains(space.kind)
+        let mayHaveEncoder = try choice.quickerEncoder() != nil
+        guard hasNetwork || mayHaveEncoder else { return nil }
+        guard secondsLeft() > 0 else { return "the time is too short to distil a quicker model; give it more --time" }
+        var began = elapsed()
+        let teacher = choice.best.predictor
+        let distillation = Distillation(
+            teacher: teacher, rows: teacher.isSelfTrained ? examples + pool : examples, key: key("distillation"))
+        let reserve = (1 - (mayHaveEncoder ? Self.teachingShare.encoder : Self.teachingShare.network)) * secondsLeft()
+        let lessons = try distillation.lessons { secondsLeft() > reserve }
+        func offer(_ student: (member: Member, steps: Int), kind: String, base: String? = nil) throws -> String? {
+            let logits = try student.member.logits(of: board.examples, in: space, cores: cores).rows
+            let entry = Leaderboard.Entry(student.member, kind: kind, base: base, logits: logits)
+            if entry.hasDiverged { return Self.divergence(of: entry.card.name) }
+            let value = try choice.offer(student: entry)
+            try found(Trial(name: entry.card.name, value: value, n: logits.count, seconds: elapsed() - began, steps: student.steps), nil)
+            began = elapsed()
+            return nil
         }
-        guard secondsLeft() > 0 else { return (chosen, rated, "the time is too short to distil a quicker model; give it more --time") }
-        let began = elapsed()
-        let rows = best.isSelfTrained ? examples + pool : examples
-        let (network, steps) = try Distillation(teacher: best, rows: rows, key: key("distillation")).student(secondsLeft: secondsLeft)
-        let member = Member.network(network)
-        let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
-        let student = Leaderboard.Entry(member, kind: "distilled network on words", logits: logits)
-        let candidate = try board.candidate(of: [student], round: round)
-        let trial = Trial(name: student.kind, value: candidate.value, n: board.examples.count, seconds: elapsed() - began, steps: steps)
-        try found(trial, nil)
-        offer(option([student], round: round), as: candidate)
-        return (chosen, rated, nil)
+        var note: String?
+        if hasNetwork {
+            let kept = mayHaveEncoder ? secondsLeft() / 2 : 0
+            note = try offer(try distillation.network(on: lessons) { secondsLeft() - kept }, kind: "distilled network on words")
+        }
+        guard let start = try choice.quickerEncoder() else { return note }
+        let validation = Double(board.examples.count) * start.pace
+        let student = try distillation.encoder(from: start, on: lessons, cores: cores) { secondsLeft() - validation }
+        guard let student else { return note ?? "the time is too short to distil a quicker encoder; give it more --time" }
+        return try offer(student, kind: "distilled encoder", base: start.base) ?? note
     }
 
     /// The members of a predictor, which a search before a stop may have trained.
     private func entries(of predictor: Predictor) throws -> [Leaderboard.Entry] {
         try zip(predictor.card.members, predictor.members).map { card, member in
             if let known = board.entries.first(where: { $0.card.folder == card.folder }) { return known }
-            let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
-            // An encoder's name is its kind in two words, and then the pretrained model.
-            let parts = card.name.split(separator: " ", maxSplits: 2)
-            guard card.input != nil, parts.count == 3 else { return Leaderboard.Entry(member, kind: card.name, logits: logits) }
-            return Leaderboard.Entry(member, kind: "\(parts[0]) \(parts[1])", base: String(parts[2]), logits: logits)
+            return Leaderboard.Entry(member, storedAs: card, logits: try member.logits(of: board.examples, in: space, cores: cores).rows)
         }
     }
 }

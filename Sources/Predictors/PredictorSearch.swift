@@ -318,7 +318,9 @@ package struct PredictorSearch {
             overfitsAfter: stopping.hasOverfitted ? chosen.steps : nil)
     }
 
-    mutating func noteDivergence(of name: String) { notes.append("the \(name) diverged, and is left out") }
+    mutating func noteDivergence(of name: String) { notes.append(Self.divergence(of: name)) }
+
+    static func divergence(of name: String) -> String { "the \(name) diverged, and is left out" }
 
     /// Validates a model and reports it, unless it has diverged.
     private mutating func enter(_ entry: Leaderboard.Entry, began: Double) throws {
