@@ -214,7 +214,7 @@ struct AppliedRoundTripTests {
     }
 
     /// The assistant's message in the response to a chat request.
-    private static func reply(of server: RunningServer, to question: String) async throws -> JSONNode {
+    static func reply(of server: RunningServer, to question: String) async throws -> JSONNode {
         let turn = GeneratedRows.object(["role": "\"user\"", "content": question.jsonLiteral])
         let body = GeneratedRows.object(["model": server.model.jsonLiteral, "messages": GeneratedRows.list([turn])])
         let connection = try ClientConnection(port: try #require(URL(string: server.address)?.port))
