@@ -7,11 +7,11 @@ package enum SpeedRule {
     /// The most that may be given up, in a measure whose best is 1.
     private static let margin = 0.03
 
-    /// Whether a lag on so many held-out rows is within two standard errors of the paired difference, and is shown to be small.
+    /// Whether a model has no lag on so many held-out rows, or a small one within two standard errors of the paired difference.
     ///
     /// Few rows make any lag look like noise, so it must also stay within the margin if one standard error and one row are added.
     package static func accepts(lag: Double, standardError: Double, rows: Int) -> Bool {
-        lag <= 2 * standardError + 1e-9 && lag + standardError + 1 / Double(rows) <= margin + 1e-9
+        lag <= 1e-9 || lag <= 2 * standardError + 1e-9 && lag + standardError + 1 / Double(rows) <= margin + 1e-9
     }
 }
 

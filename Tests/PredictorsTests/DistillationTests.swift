@@ -67,7 +67,7 @@ struct DistillationTests {
         "a lag is accepted only if it is within the noise, and the rows show that it is small",
         arguments: [
             (0.01, 0.008, 500, true), (0.02, 0.008, 500, false), (0.008, 0.002, 10_000, false), (0.05, 0.04, 100, false),
-            (0.0, 0.0, 20, false), (0.0, 0.0, 40, true), (-0.05, 0.03, 100, true), (0.0, Double.nan, 500, false),
+            (0.0, 0.0, 20, true), (0.01, 0.01, 40, false), (-0.025, 0.08, 40, true), (0.001, Double.nan, 500, false),
         ])
     func rule(lag: Double, standardError: Double, rows: Int, isAccepted: Bool) {
         #expect(SpeedRule.accepts(lag: lag, standardError: standardError, rows: rows) == isAccepted)
