@@ -30,6 +30,14 @@ package enum Versions {
         return engineOnly.merging(["program": String(digest.prefix(16))]) { $1 }
     }
 
+    /// The versions that affect a kept response, with the executable's size and date, which are quicker to get than its hash.
+    static func ofBuild() throws -> [String: String] {
+        guard let program = Bundle.main.executableURL else { return engineOnly }
+        let file = try program.resolvingSymlinksInPath().resourceValues(forKeys: [.fileSizeKey, .contentModificationDateKey])
+        let stamp = "\(file.fileSize ?? 0) \(file.contentModificationDate?.timeIntervalSince1970 ?? 0)"
+        return engineOnly.merging(["program": stamp]) { $1 }
+    }
+
     /// The key under which a manifest records the digest of the model's chat template.
     package static let template = "template"
 

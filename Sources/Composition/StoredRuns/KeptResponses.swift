@@ -123,7 +123,7 @@ extension EmbeddedPolicy {
     /// - Parameter penalty: Nil for the present frequency penalty.
     func greedyKey(weightsHash: String, penalty: Float? = nil, on family: any TaskFamily) throws -> String {
         let computing: [String] = [
-            weightsHash, "\(model.transformer.architecture)", "\(PrecisionInForce(model))", try jsonText(Versions.engineOnly),
+            weightsHash, "\(model.transformer.architecture)", "\(PrecisionInForce(model))", try jsonText(try Versions.ofBuild()),
         ]
         let ending: [String] = ["\(penalty ?? greedyPenalty)", "\(stopTokens.sorted())", "\(family.card.maximumCompletionTokens)"]
         var allowed: [String] = [try jsonText([(family as? any ShapedTask)?.responseShape]), "\(opensThoughts)"]
