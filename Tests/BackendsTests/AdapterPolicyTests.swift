@@ -34,10 +34,11 @@ struct AdapterPolicyTests {
             })
     }
 
-    @Test("under a shortcut, sampler, trainer and frozen copies agree bit for bit; then it answers as before", arguments: [true, false])
-    func shortcuts(isQuantized: Bool) async throws {
+    @Test("under a shortcut, sampler, trainer and frozen copies agree bit for bit; then it answers as before", arguments: 0..<3)
+    func shortcuts(kind: Int) async throws {
         var settings = TrainingSettings()
-        (settings.quantized, settings.vocabularyTolerance) = (isQuantized, 0.1)
+        settings.vocabularyTolerance = 0.1
+        settings[keyPath: [\.quantized, \.quantizedCache, \.screensVocabulary][kind]] = true
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         defer { try? FileManager.default.removeItem(at: folder) }
         try TinyModel.make().save(to: folder)

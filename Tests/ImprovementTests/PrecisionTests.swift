@@ -156,10 +156,22 @@ struct PrecisionTests {
     }
 
     @Test(
+        "a screen of the vocabulary is refused if it would have no effect",
+        arguments: [
+            ([], "vocabularyTolerance is 0"), (["training.vocabularyTolerance=0.01", "training.quantized=true"], "in 8 bits"),
+        ] as [([String], String)])
+    func uselessScreen(settings: [String], reason: String) async throws {
+        var request = Self.run("adapter.rank=2", "training.screensVocabulary=true", generations: 1)
+        request.settings += settings
+        let message = await refusal { _ = try await request.run(in: try scratch.store("refused"), environment: environment) }
+        #expect(message.contains("training.screensVocabulary") && message.contains(reason), "\(message)")
+    }
+
+    @Test(
         "a setting of an adapter's training changes the weights, survives an interruption, and needs an adapter",
         arguments: [
             ("training.optimizer", "muon"), ("training.frozenShare", "0.5"), ("training.quantized", "true"),
-            ("training.vocabularyTolerance", "0.1"),
+            ("training.vocabularyTolerance", "0.1"), ("training.quantizedCache", "true"),
         ])
     func trainingSetting(key: String, value: String) async throws {
         func weights(_ request: RunRequest) async throws -> String {

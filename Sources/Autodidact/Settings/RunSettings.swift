@@ -164,14 +164,20 @@ public struct TrainingSettings: SettingsGroup {
     @Setting("let a local adapter sample and learn on a copy of the model in 8 bits, which is faster; evaluations use the model itself")
     package var quantized = false
 
-    @Setting("probability of unlikely tokens that a local adapter's practice may approximate at each position; 0 = none", 0...0.1)
+    @Setting("probability of unlikely tokens that a local adapter's backward pass may leave out at each position; 0 = none", 0...0.1)
     package var vocabularyTolerance = 0.0
+
+    @Setting("compute the logits of those unlikely tokens only in 8 bits, in a local adapter's sampling and learning")
+    package var screensVocabulary = false
+
+    @Setting("let a local adapter sample and learn with keys and values in 8 bits; evaluations do not")
+    package var quantizedCache = false
 
     @Setting("cut off a response in a local adapter's practice once it has repeated itself four times, over at least 64 tokens")
     package var endsLoops = false
 
     /// Whether a policy practises otherwise than it answers.
-    package var takesShortcuts: Bool { quantized || vocabularyTolerance > 0 || endsLoops }
+    package var takesShortcuts: Bool { quantized || quantizedCache || screensVocabulary || endsLoops }
 
     /// Every sequence is computed whole, and all blocks learn by AdamW.
     public init() {}
@@ -184,14 +190,31 @@ public struct TrainingSettings: SettingsGroup {
         frozenShare = try container.decodeIfPresent(Double.self, forKey: .frozenShare) ?? frozenShare
         quantized = try container.decodeIfPresent(Bool.self, forKey: .quantized) ?? quantized
         vocabularyTolerance = try container.decodeIfPresent(Double.self, forKey: .vocabularyTolerance) ?? vocabularyTolerance
+        screensVocabulary = try container.decodeIfPresent(Bool.self, forKey: .screensVocabulary) ?? screensVocabulary
+        quantizedCache = try container.decodeIfPresent(Bool.self, forKey: .quantizedCache) ?? quantizedCache
         endsLoops = try container.decodeIfPresent(Bool.self, forKey: .endsLoops) ?? endsLoops
+    }
+
+    /// Rejects a screen that would have no effect.
+    public func validateTogether() throws(SettingsError) {
+        if vocabularyTolerance == 0 { try refuseChanges(of: "screensVocabulary", because: "vocabularyTolerance is 0") }
+        if quantized { try refuseChanges(of: "screensVocabulary", because: "with quantized, all logits are computed in 8 bits") }
+    }
+
+    /// Rejects a screen of the vocabulary.
+    package func refuseScreen(because reason: String) throws(SettingsError) {
+        guard screensVocabulary else { return }
+        do { try refuseChanges(of: "screensVocabulary", because: reason) } catch { throw error.inGroup("training.") }
     }
 
     /// Rejects the settings that apply only to the factors of a local adapter.
     package func refuseAdapterSettings(because reason: String) throws(SettingsError) {
         // Every training step asks, and `refuseChanges` uses reflection.
-        guard optimizer != .adamW || frozenShare > 0 || takesShortcuts else { return }
-        do { try refuseChanges(of: "optimizer", "frozenShare", "quantized", "vocabularyTolerance", "endsLoops", because: reason) } catch {
+        guard optimizer != .adamW || frozenShare > 0 || vocabularyTolerance > 0 || takesShortcuts else { return }
+        do {
+            try refuseChanges(
+                of: "optimizer", "frozenShare", "quantized", "vocabularyTolerance", "quantizedCache", "endsLoops", because: reason)
+        } catch {
             throw error.inGroup("training.")
         }
     }

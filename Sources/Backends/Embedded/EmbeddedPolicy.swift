@@ -248,6 +248,9 @@ public actor EmbeddedPolicy: TrainablePolicy, EarlyExitPolicy, ConstrainedPolicy
     public func accumulateGradients(_ batch: TrainingBatch, objective: any Objective) async throws -> ObjectiveReport {
         let scoring = try batch.sequences.map { try scoringSequence($0.context, $0.targets) }
         if adapter == nil || mix != nil { try batch.settings.refuseAdapterSettings(because: "no factors of an adapter are trained") }
+        if let adapter, !PracticeShortcuts.canScreen(model.transformer, under: adapter) {
+            try batch.settings.refuseScreen(because: "the model's head is not frozen, or has an adapter")
+        }
         trainer.frozenBlocks = Int(batch.settings.frozenShare * Double(layers))
         trainer.vocabularyTolerance = Float(batch.settings.vocabularyTolerance)
         // The step that follows makes their contents useless, and the activations need the memory.

@@ -8,22 +8,22 @@ struct PracticeShortcuts {
     let sampler: Sampler
 
     init(_ settings: TrainingSettings, model: Transformer, adapter: LowRankAdapter, cores: Cores) {
-        // A screen would gain nothing on a head in 8 bits, and could not foresee the update of a head's adapter.
-        let screens = settings.vocabularyTolerance > 0 && model.parameters.frozen.map { $0 != .int8 } == true && adapter.head == nil
-        let standIn =
-            if settings.quantized {
-                model.quantized()
-            } else if screens {
-                Transformer(screening: model, tolerance: Float(settings.vocabularyTolerance))
-            } else {
-                model
-            }
+        let weights = settings.quantized ? model.quantized() : model
+        let screens = settings.screensVocabulary && Self.canScreen(model, under: adapter)
+        let standIn = Transformer(
+            approximating: weights, quantizesCache: settings.quantizedCache,
+            screenTolerance: screens ? Float(settings.vocabularyTolerance) : nil)
         self.init(settings, standIn: standIn, adapter: adapter, cores: cores)
     }
 
     private init(_ settings: TrainingSettings, standIn: Transformer, adapter: LowRankAdapter, cores: Cores) {
         self.settings = settings
         sampler = Sampler(standIn, adapter: adapter, cores: cores, drafter: Drafter.suiting(standIn), endsLoops: settings.endsLoops)
+    }
+
+    /// Whether a head can be screened; a screen cannot foresee the update of a head's adapter, so a step refuses the setting then.
+    static func canScreen(_ model: Transformer, under adapter: LowRankAdapter) -> Bool {
+        model.parameters.frozen != nil && adapter.head == nil
     }
 
     /// The same shortcuts for another adapter.

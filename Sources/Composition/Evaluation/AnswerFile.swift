@@ -42,7 +42,8 @@ package struct AnswerFile: Sendable {
         // Earlier releases named their files without these settings.
         let added: [(text: String, replacement: String)] = [
             (#""frozenShare":0,"optimizer":"adamw","#, ""), (#""quantized":false,"#, ""), (#","vocabularyTolerance":0}"#, "}"),
-            (#""miniBatches":1,"#, ""), (#""endsLoops":false,"#, ""),
+            (#""miniBatches":1,"#, ""), (#""endsLoops":false,"#, ""), (#""quantizedCache":false,"#, ""),
+            (#""screensVocabulary":false,"#, ""),
         ]
         let settings = added.reduce(manifest.settings) { $0.replacing($1.text, with: $1.replacement) }
         let work = [manifest.recipe, manifest.taskFile?.contentHash ?? manifest.task, settings].joined(separator: "\n")

@@ -58,11 +58,8 @@ extension Transformer {
     }
 
     /// A frozen copy whose matrices are rounded to 8 bits, as `WeightUse.frozenIn8Bits` would have loaded them.
-    ///
-    /// At the fastest precision its keys and values have 8 bits too.
     package func quantized() -> Transformer {
-        let precision = parameters.precision
-        let copy = Transformer(architecture, frozen: .int8, precision: precision, cacheFormat: precision == .fastest ? .int8 : .float32)
+        let copy = Transformer(architecture, frozen: .int8, precision: parameters.precision)
         for name in parameters.specifications.map(\.name) {
             // These weights were checked when they were loaded.
             _ = copy.parameters.write(name) { start, piece in

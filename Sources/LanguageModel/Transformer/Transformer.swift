@@ -44,18 +44,14 @@ public final class Transformer: Sendable {
     }
 
     /// A decoder with zero weights, to be initialised or loaded; or one whose weights are frozen once they are loaded.
-    public convenience init(_ architecture: Architecture, frozen: FrozenForm? = nil, precision: Precision = .exact) {
-        self.init(architecture, frozen: frozen, precision: precision, cacheFormat: precision == .fastest ? .float16 : .float32)
-    }
-
-    init(_ architecture: Architecture, frozen: FrozenForm?, precision: Precision, cacheFormat: CacheFormat) {
+    public init(_ architecture: Architecture, frozen: FrozenForm? = nil, precision: Precision = .exact) {
         let a = architecture
         let style = a.checkpointStyle
         precondition(a.heads % a.keyHeads == 0, "\(a.heads) heads do not divide into \(a.keyHeads) key heads")
         self.architecture = a
-        self.cacheFormat = cacheFormat
         parameters = Parameters(Self.specifications(a), frozen: frozen, precision: precision)
         let parameters = parameters
+        cacheFormat = parameters.precision == .fastest ? .float16 : .float32
         func vector(_ name: String, _ width: Int) -> Tensor { parameters.tensor(name, shape: [width]) }
         func norm(_ name: String) -> Norm {
             Norm(gain: vector(name + ".weight", a.width), bias: a.norm == .layer ? vector(name + ".bias", a.width) : nil)
@@ -97,11 +93,15 @@ public final class Transformer: Sendable {
         head = a.tiesHead ? embedding : parameters.tensor("lm_head.weight", shape: [a.vocabulary, a.width])
     }
 
-    /// A model on the same frozen weights, whose head computes only the likely tokens with all their bits.
-    package init(screening model: Transformer, tolerance: Float) {
-        (architecture, parameters, cacheFormat) = (model.architecture, model.parameters, model.cacheFormat)
+    /// A model on the same weights that computes less exactly.
+    ///
+    /// - Parameters:
+    ///   - quantizesCache: Whether keys and values have 8 bits.
+    ///   - screenTolerance: That of the screen of its head, which must be frozen; nil for no screen.
+    package init(approximating model: Transformer, quantizesCache: Bool, screenTolerance: Float?) {
+        (architecture, parameters, cacheFormat) = (model.architecture, model.parameters, quantizesCache ? .int8 : model.cacheFormat)
         (blocks, embedding, positions, finalNorm) = (model.blocks, model.embedding, model.positions, model.finalNorm)
-        head = model.head.screened(tolerance: tolerance)
+        head = screenTolerance.map(model.head.screened) ?? model.head
     }
 
     /// Renews the packed copies of the weights for products, over cores, before shards of work ask for it.

@@ -2,8 +2,8 @@ import CKernels
 
 /// A copy of a frozen head in 8 bits, which finds the likely tokens; only their logits are computed with the head itself.
 ///
-/// The other tokens hold at most `tolerance` of the screened probability. If rounding moves no logit by more than δ, the softmax is
-/// therefore within `tolerance` · e^δ · (e^δ − 1) of the true one, in total variation.
+/// The other tokens hold at most `tolerance` of the screened probability. If rounding moves no logit by more than δ, the softmax over
+/// all tokens at temperature 1 is within `tolerance` · e^δ · (e^δ − 1) of the true one, in total variation.
 struct HeadScreen: Sendable {
     private let head: FrozenMatrix
     private let rounded: FrozenMatrix

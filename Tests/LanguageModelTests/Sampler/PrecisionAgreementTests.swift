@@ -26,7 +26,8 @@ struct PrecisionAgreementTests {
 
     @Test("with keys and values in 8 bits, too", .enabled(if: MatrixProduct.usesKernels), arguments: ToyFamily.allCases)
     func agreementInBytes(family: ToyFamily) throws {
-        let halves = try ToyTransformer.frozen(family, precision: .fastest), bytes = halves.quantized()
+        let halves = try ToyTransformer.frozen(family, precision: .fastest)
+        let bytes = Transformer(approximating: halves, quantizesCache: true, screenTolerance: nil)
         #expect(halves.cacheFormat == .float16 && bytes.cacheFormat == .int8)
         Self.expectAgreement(bytes)
     }
