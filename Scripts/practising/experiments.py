@@ -191,7 +191,9 @@ SHORTCUTS = {
 
 def timings() -> list[Timing]:
     added = (Timing(label, " ".join(["steps=1", *list(SHORTCUTS.values())[: place + 1]])) for place, label in enumerate(SHORTCUTS))
-    return [Timing("plain", "steps=4 problemsPerStep=4"), *added]
+    plain, (batches, vocabulary, quantized) = Timing("plain", "steps=4 problemsPerStep=4"), added
+    screen = Timing("screen", f"{vocabulary.changes} training.screensVocabulary=true")
+    return [plain, batches, vocabulary, screen, quantized, Timing("cache", f"{quantized.changes} training.quantizedCache=true")]
 
 
 def fast_trial(setting: str, label: str, changes: str, responses: int = 3200) -> Trial:

@@ -38,7 +38,7 @@ struct AdapterPolicyTests {
     func shortcuts(kind: Int) async throws {
         var settings = TrainingSettings()
         settings.vocabularyTolerance = 0.1
-        settings[keyPath: [\.quantized, \.quantizedCache, \.screensVocabulary][kind]] = true
+        (settings.quantized, settings.quantizedCache, settings.screensVocabulary) = (kind == 0, kind == 1, kind == 2)
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         defer { try? FileManager.default.removeItem(at: folder) }
         try TinyModel.make().save(to: folder)
