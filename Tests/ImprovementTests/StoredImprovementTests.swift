@@ -41,6 +41,27 @@ struct StoredImprovementTests {
         #expect(!FileManager.default.fileExists(atPath: folder.url.path))
     }
 
+    @Test("the time alone names an improvement unless it begins the id of a run, and must be unique")
+    func prefixes() async throws {
+        let time = String(folder.id.prefix(15))
+        for name in [time, time + "-imp"] {
+            guard case .improvement(let found, nil) = try store.entry(named: name) else { throw BadInput("\(name) is no improvement") }
+            #expect(try found.id == folder.id && store.has(name))
+        }
+        #expect(try !store.has("") && !store.has("19990101"))
+
+        let run = try await ImprovementRequest.resume("last", in: store, environment: environment).runID
+        let other = try ImprovementFolder(creating: run.prefix(15) + "-improve-other", in: store)
+        try FileManager.default.copyItem(at: folder.recordFile, to: other.recordFile)
+        #expect(try ImprovementFolder(ifNamed: String(run.prefix(15)), in: store) == nil)
+
+        for name in ["19990101-000000-improve-a", "19990101-000001-improve-b"] {
+            try FileManager.default.copyItem(at: folder.recordFile, to: try ImprovementFolder(creating: name, in: store).recordFile)
+        }
+        let refusal = #expect(throws: BadInput.self) { try store.entry(named: "19990101") }
+        #expect(refusal?.description.contains("more than one improvement") == true)
+    }
+
     @Test("deleting removes the rows of a run that was killed before its first commit, but not those of a run that is starting")
     func orphans() throws {
         for id in ["killed", "starting"] { try SystemDisk().createDirectory(store.taskFolder(of: id)) }

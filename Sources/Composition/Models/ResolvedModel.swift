@@ -161,6 +161,8 @@ extension RunEnvironment {
         let needsStore = !isModel && (name == "last" || RunStore.resemblesID(name))
         var store: RunStore?
         do { if mayBeRun { store = try openStore() } } catch StoreError.noStore where !needsStore {}
+        // A folder such as `2027` does not yield to the improvements of that year.
+        if isModel, try store?.isTimeOfNoRun(name) == true { return .path(folder) }
         guard let store, try store.has(name) else { return .path(folder) }
         return .store(store)
     }

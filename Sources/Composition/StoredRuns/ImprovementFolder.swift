@@ -56,9 +56,11 @@ package struct ImprovementFolder: Sendable {
 
     /// The improvement whose id begins with `name`; nil if the name is not an improvement's.
     ///
-    /// An improvement and its first stage may begin in the same second, so the time alone always means the run.
+    /// An improvement and its first stage may begin in the same second, so the time alone means a run if there is one.
     package init?(ifNamed name: String, in store: RunStore) throws {
-        guard name.contains("-improve-"), try Self.all(in: store).contains(where: { $0.id.hasPrefix(name) }) else { return nil }
+        guard try name.contains("-improve-") || store.isTimeOfNoRun(name),
+            try Self.all(in: store).contains(where: { $0.id.hasPrefix(name) })
+        else { return nil }
         try self.init(named: name, in: store)
     }
 

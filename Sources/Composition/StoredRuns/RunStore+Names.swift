@@ -56,6 +56,11 @@ extension RunStore {
         return true
     }
 
+    /// Whether a name begins like an id, but neither is a prefix of a run's nor names itself as an improvement's.
+    func isTimeOfNoRun(_ name: String) throws -> Bool {
+        try Self.resemblesID(name) && !name.contains("-improve-") && !allRunIDs().contains { $0.hasPrefix(name) }
+    }
+
     /// Whether a name could begin an id that a command has made, such as `20261121-153012-countdown-grpo-s1`.
     package static func resemblesID(_ name: String) -> Bool {
         !name.isEmpty && !name.contains("/") && name.prefix(8).allSatisfy(\.isNumber) && (name.count <= 8 || name.dropFirst(8).first == "-")
