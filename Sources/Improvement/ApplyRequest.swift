@@ -260,7 +260,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         return try await MeasuredPolicy(model, options, settings: backend, host: host)
     }
 
-    private static let noteOnSure = "note: there is no column 'sure', because these options change the answers that were certified"
+    private static let noteOnSure = "note: there is no column 'sure', because these options change the answers that --sure tested"
 
     /// Enough rows to fill the sampler's batch, and few enough that an interruption loses little.
     private static let rowsAtOnce = 128

@@ -41,6 +41,7 @@ struct EightBitPredictorTests {
         #expect(summary.winner != nil && summary.arithmetic == Self.arithmetic)
         let row = try scratch.text("out.jsonl")
         #expect(row.contains(#""even""#) && !row.contains(#""sure""#), "\(row)")
-        #expect(notes.mention("no column 'sure'") && notes.mention("8-bit weights differ"))
+        #expect(notes.mention("no column 'sure', because these options change the answers that --sure tested"))
+        #expect(notes.mention("8-bit weights differ"))
     }
 }

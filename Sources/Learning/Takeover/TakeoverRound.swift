@@ -105,7 +105,9 @@ struct TakeoverRound: Sendable {
         guard sure.isCertified else {
             let overall = Figures.percent(result.after.accuracy.value)
             let evidence = "\(overall) of its test answers agree, and \(agreeing) of the \(sure.passed.n) most confident"
-            let cause = sure.rowsLacking == nil ? "if later rounds do no better, lower --sure" : "that is too little evidence"
+            let cause =
+                sure.rowsLacking == nil
+                ? "if later rounds do no better, lower --sure" : "a cut that is chosen in hindsight proves nothing, but more calls may"
             let reason = "no threshold is certified for \(Figures.percent(plan.sure)) yet: \(evidence); \(cause)"
             return try decided.write(Verdict(reason: reason))
         }

@@ -28,9 +28,11 @@ extension ImprovementResult {
     }
 
     /// The sentences on `--sure`; nil without it.
-    var sureVerdict: String? {
-        guard let sure else { return nil }
-        let are = isAgreement == true ? "agree with the given answers" : "are right"
+    var sureVerdict: String? { sure.map { Self.verdict(on: $0, isAgreement: isAgreement == true) } }
+
+    /// The sentences on an outcome of `--sure`.
+    package static func verdict(on sure: Sure, isAgreement: Bool) -> String {
+        let are = isAgreement ? "agree with the given answers" : "are right"
         let promised = Figures.percent(sure.accuracy)
         let seen = Figures.percent(Double(sure.passed.right) / Double(max(1, sure.passed.n)))
         if sure.isCertified {
@@ -41,7 +43,8 @@ extension ImprovementResult {
         if sure.passed.n == 0 { return "No answer counts as sure: each test row is unlike the training rows, or its response was cut off." }
         let evidence = "of its \(sure.passed.n) most confident test answers, \(seen) \(are)"
         if let lacking = sure.rowsLacking {
-            return "No answer counts as sure: \(evidence), which is too little evidence for \(promised). Use --test with about "
+            return "No answer counts as sure: the test could not show \(promised) at the confidence that the held-out rows had chosen. "
+                + "In hindsight, \(evidence), but a cut that is chosen on the test proves nothing. Use --test with about "
                 + "\(counted(sure.n + lacking, "row")) in all, which is \(lacking) more than now, or ask for less."
         }
         return "No answer counts as sure: even \(evidence), so more test rows would hardly show \(promised). Some given answers may be "
