@@ -26,7 +26,7 @@ extension PredictorContest {
     /// Saves the quickest predictor that is within the noise of the saved one; a student may learn until the deadline.
     func chooseForSpeed(after search: PredictorSearch, deadline: Double) throws {
         guard let saved = try best() else { return open.note("--prefer speed has no effect, since no predictor was trained") }
-        let (chosen, best, note) = try search.quickest(beside: saved) { deadline - open.watch.seconds }
+        let (chosen, best, closest, note) = try search.quickest(beside: saved) { deadline - open.watch.seconds }
         if let note { open.note(note) }
         if open.record.request.sure != nil && saved.hasEncoder && !chosen.predictor.hasEncoder {
             open.note("without an encoder, --sure finds unfamiliar prompts by their words and length, and misses more that are off topic")
@@ -36,7 +36,8 @@ extension PredictorContest {
             ImprovementResult.RatedPredictor(
                 name: rated.predictor.name, value: rated.value, text: scoring.text(of: rated.value), multiplications: rated.multiplications)
         }
-        let tradeoff = ImprovementResult.Tradeoff(chosen: shown(chosen), best: shown(best), n: open.job.job.answered(.heldOut).count)
+        let tradeoff = ImprovementResult.Tradeoff(
+            chosen: shown(chosen), best: shown(best), closest: closest.map(shown), n: open.job.job.answered(.heldOut).count)
         let isReplaced = chosen.predictor.identity != saved.identity
         open.record.contest?.speed = SpeedChoice(tradeoff: tradeoff, replaced: isReplaced ? saved.identity : nil)
         try open.save()

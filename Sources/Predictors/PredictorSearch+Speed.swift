@@ -7,6 +7,9 @@ package enum SpeedRule {
     /// The most that may be given up, in a measure whose best is 1.
     private static let margin = 0.03
 
+    /// Whether a model saves at least a tenth of the best one's multiplications.
+    static func savesEnough(_ multiplications: Int, beside best: Int) -> Bool { multiplications < best && 10 * multiplications <= 9 * best }
+
     /// Whether a model has no lag on so many held-out rows, or a small one within two standard errors of the paired difference.
     ///
     /// Few rows make any lag look like noise, so it must also stay within the margin if one standard error and one row are added.
@@ -36,11 +39,13 @@ extension PredictorSearch {
     /// Chooses the predictor with the fewest multiplications that `SpeedRule` accepts beside the best one.
     ///
     /// The candidates are the members of `best`, the models of this search, and students of `best`; each encoder also competes with a model
-    /// on words. The note says why a student is missing.
-    package func quickest(beside best: Predictor, secondsLeft: () -> Double) throws -> (chosen: Rated, best: Rated, note: String?) {
+    /// on words. If all quicker ones are refused, `closest` is the best of them. The note says why a student is missing.
+    package func quickest(beside best: Predictor, secondsLeft: () -> Double) throws
+        -> (chosen: Rated, best: Rated, closest: Rated?, note: String?)
+    {
         var choice = try QuickestChoice(beside: best, of: try entries(of: best), on: board)
         let note = choice.chosen.predictor.hasEncoder ? try offerStudents(to: &choice, secondsLeft: secondsLeft) : nil
-        return (choice.chosen, choice.best, note)
+        return (choice.chosen, choice.best, choice.closest, note)
     }
 
     /// Lets a network on words and then the quickest encoder learn the same answers of the best predictor, if they could save work.

@@ -2,6 +2,8 @@
 struct QuickestChoice {
     let best: PredictorSearch.Rated
     private(set) var chosen: PredictorSearch.Rated
+    /// The best of the quicker predictors, as long as all of them are refused.
+    private(set) var closest: PredictorSearch.Rated?
     private let board: Leaderboard
     private let reference: Leaderboard.Candidate
     /// The members of the best predictor, and the search's other models.
@@ -51,8 +53,13 @@ struct QuickestChoice {
 
     private mutating func offer(_ candidate: Leaderboard.Candidate, multiplications: Int) {
         let isQuicker = (multiplications, -candidate.value) < (chosen.multiplications, -chosen.value)
-        guard multiplications < best.multiplications, isQuicker, board.accepts(candidate, beside: reference) else { return }
-        chosen = PredictorSearch.Rated(predictor: candidate.predictor, value: candidate.value, multiplications: multiplications)
+        guard SpeedRule.savesEnough(multiplications, beside: best.multiplications), isQuicker else { return }
+        let rated = PredictorSearch.Rated(predictor: candidate.predictor, value: candidate.value, multiplications: multiplications)
+        if board.accepts(candidate, beside: reference) {
+            (chosen, closest) = (rated, nil)
+        } else if chosen.multiplications == best.multiplications, rated.value > closest?.value ?? -.infinity {
+            closest = rated
+        }
     }
 
     private func multiplications(of entries: [Leaderboard.Entry]) -> Int { entries.reduce(0) { $0 + counts[$1.card.folder, default: 0] } }

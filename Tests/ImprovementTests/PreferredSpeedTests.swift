@@ -149,6 +149,16 @@ struct PreferredSpeedTests {
         #expect(try store.winner(named: "last")?.predictor(cores: Cores(1)).hasEncoder == false)
     }
 
+    @Test("names the closest quicker model and a remedy, or says that there was none")
+    func verdicts() {
+        let best = ImprovementResult.RatedPredictor(name: "blend", value: 0.88, text: "88.0 %", multiplications: 900)
+        let quick = ImprovementResult.RatedPredictor(name: "network", value: 0.85, text: "85.0 %", multiplications: 30)
+        let refused = ImprovementResult.Tradeoff(chosen: best, best: best, closest: quick, n: 181).verdict
+        #expect(refused.contains("The closest, the network, has 85.0 % instead of 88.0 % on 181 held-out rows"))
+        #expect(refused.contains("More rows may"))
+        #expect(ImprovementResult.Tradeoff(chosen: best, best: best, n: 181).verdict.hasPrefix("No quicker model was found"))
+    }
+
     @Test("for accuracy keeps the best predictor")
     func accuracy() async throws {
         let store = try scratch.store()

@@ -118,7 +118,7 @@ struct DistillationTests {
     func student() async throws {
         var trials: [String] = []
         let search = try Self.search(heldOut: 40) { trials.append($0.name) }
-        let (chosen, best, note) = try search.quickest(beside: try Self.teacher(for: search)) { 1 }
+        let (chosen, best, _, note) = try search.quickest(beside: try Self.teacher(for: search)) { 1 }
         #expect(trials == ["distilled network on words"] && chosen.predictor.name == trials.first && note == nil)
         #expect(chosen.value == 1 && best.value == 1 && chosen.multiplications < best.multiplications)
         #expect(chosen.predictor.card.format == 6 && best.predictor.card.format == 4)
@@ -137,7 +137,8 @@ struct DistillationTests {
         var trials: [String] = []
         // On such short rows the network on words is slower than the blend.
         let search = try Self.search(heldOut: 40, letters: 5) { trials.append($0.name) }
-        let (chosen, best, note) = try search.quickest(beside: try Self.blend(for: search)) { 1 }
+        let (chosen, best, closest, note) = try search.quickest(beside: try Self.blend(for: search)) { 1 }
+        #expect(closest == nil)
         #expect(trials == ["distilled network on words", "distilled encoder tiny as it is"] && note == nil)
         #expect(chosen.predictor.name == "distilled encoder" && chosen.value == 1 && 2 * chosen.multiplications == best.multiplications)
         #expect(chosen.predictor.card.format == 4 && chosen.predictor.pythonClasses.map(\.name) == ["SentenceTransformer"])
@@ -199,12 +200,19 @@ struct DistillationTests {
         }
     }
 
-    @Test("the teacher stays if the held-out rows are too few, or with a note if no time is left", arguments: [(10, 1.0), (40, 0.0)])
-    func teacherStays(heldOut: Int, seconds: Double) throws {
-        let search = try Self.search(heldOut: heldOut)
-        let teacher = try Self.teacher(for: search)
-        let (chosen, _, note) = try search.quickest(beside: teacher) { seconds }
+    @Test(
+        "without time for a student the teacher stays, with a note and the closest quicker model if it has one", arguments: [false, true])
+    func teacherStays(isBlend: Bool) throws {
+        let search = try Self.search(heldOut: 40)
+        let teacher = try isBlend ? Self.blend(for: search) : Self.teacher(for: search)
+        let (chosen, _, closest, note) = try search.quickest(beside: teacher) { 0 }
         #expect(chosen.predictor.identity == teacher.identity)
-        #expect(note == (seconds > 0 ? nil : "the time is too short to distil a quicker model; give it more --time"))
+        #expect(closest?.value == (isBlend ? 0.5 : nil))
+        #expect(note == "the time is too short to distil a quicker model; give it more --time")
+    }
+
+    @Test("a quicker model must save a tenth", arguments: [(90, 100, true), (91, 100, false), (100, 100, false), (0, 0, false)])
+    func saving(multiplications: Int, best: Int, isEnough: Bool) {
+        #expect(SpeedRule.savesEnough(multiplications, beside: best) == isEnough)
     }
 }

@@ -7,22 +7,31 @@ extension ImprovementResult {
         public let chosen: RatedPredictor
         /// The best predictor of the search; it is the chosen one if no quicker one was within the noise.
         public let best: RatedPredictor
+        /// The best of the quicker predictors, if all of them were refused.
+        public let closest: RatedPredictor?
         /// The held-out rows on which they were compared.
         public let n: Int
 
-        package init(chosen: RatedPredictor, best: RatedPredictor, n: Int) {
+        package init(chosen: RatedPredictor, best: RatedPredictor, closest: RatedPredictor? = nil, n: Int) {
             self.chosen = chosen
             self.best = best
+            self.closest = closest
             self.n = n
         }
 
-        /// The outcome in a sentence.
+        /// The outcome for people.
         package var verdict: String {
-            let rows = counted(n, "held-out row")
-            if chosen == best { return "No quicker model was shown to be within the noise of the \(best.name) on \(rows)." }
-            return "For speed, the \(chosen.name) replaces the \(best.name): it has \(chosen.text) instead of \(best.text) on \(rows), "
-                + "with \(Figures.count(chosen.multiplications)) instead of \(Figures.count(best.multiplications)) multiplications "
-                + "in an answer."
+            if chosen != best { return "For speed, the \(chosen.name) replaces the \(best.name): it has \(figures(of: chosen))." }
+            guard let closest else {
+                return "No quicker model was found: the search has none that saves a tenth of the multiplications of the \(best.name)."
+            }
+            return "No quicker model was shown to be within the noise of the \(best.name). The closest, the \(closest.name), has "
+                + "\(figures(of: closest)). More rows may let it catch up, or show that its lag is small."
+        }
+
+        private func figures(of quick: RatedPredictor) -> String {
+            "\(quick.text) instead of \(best.text) on \(counted(n, "held-out row")), with \(Figures.count(quick.multiplications)) "
+                + "instead of \(Figures.count(best.multiplications)) multiplications in an answer"
         }
     }
 
