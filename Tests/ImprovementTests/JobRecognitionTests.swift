@@ -185,6 +185,18 @@ struct JobRecognitionTests {
         #expect(prepared.contradictions.map(\.prompt) == ["M 9!"])
     }
 
+    @Test(
+        "labels that the test lacks are noted as possible misspellings",
+        arguments: [
+            (["odd one,qeustion"], "the label 'qeustion', so the result says nothing about it; check the spelling"),
+            (["odd one,qeustion", "other two,zeta"], "2 labels, such as 'qeustion', so the result says nothing about them; check"),
+        ])
+    func untestedLabels(rare: [String], note: String) async throws {
+        let rows: [String] = (0..<200).map { "m \($0),k\($0 % 2)" }
+        let notes = try await scratch.job("rows.csv", ["text,label"] + rows + rare).notes
+        #expect(notes.contains { $0.hasPrefix("the test has no row for " + note) }, "\(notes)")
+    }
+
     @Test("queries and results are checked on a database that cannot be changed")
     func queries() async throws {
         let rows =

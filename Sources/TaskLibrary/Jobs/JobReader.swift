@@ -240,9 +240,11 @@ package struct JobReader {
         guard isTrained else { return }
         if splits.keepsPassages { notes.append("rows on the same passage stay in one split") }
         if let first = splits.untestedLabels.first {
+            let count = splits.untestedLabels.count
+            let (labels, them) = count == 1 ? ("the label", "it") : ("\(counted(count, "label")), such as", "them")
             notes.append(
-                "the test has no row for \(counted(splits.untestedLabels.count, "label")), such as '\(first.shown)', so the result says "
-                    + "nothing about them; add rows that have them")
+                "the test has no row for \(labels) '\(first.shown)', so the result says nothing about \(them); check the spelling, or add "
+                    + "rows that have \(them)")
         }
     }
 
