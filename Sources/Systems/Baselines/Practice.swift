@@ -32,9 +32,6 @@ package struct Practice: Recipe {
         @Setting(.temperature) package var temperature: Float = 1
         @Setting("weight of the worse response; 0 = learn only the better one", 0...10) package var negativeWeight = 1.0
         @Setting("whether a problem's last right response is learned again if no new one is right") package var remembers = true
-        @Setting("further batches in which a problem stays for as long as it gives pairs", 0...CountLimits.repetitions)
-        package var revisits = 0
-        @Setting("most pairs from one visit to a problem", 1...CountLimits.samples) package var pairsPerProblem = 1
         @Setting(.sequencesPerStep) package var sequencesPerStep = 8
         @Setting(.learningRate) package var learningRate: Float = 3e-5
         @Setting(.warmUpSteps) package var warmUpSteps = 1
@@ -52,16 +49,16 @@ package struct Practice: Recipe {
         let problems = settings.mostSteps * settings.problemsPerStep
         return .rollouts(problems: problems, samples: settings.samplesPerStep)
             + GenerationBudget(problems: (PracticeQueue.drawsPerPlace - 1) * problems)
-            + settings.training(sequencesPerBatch: 2 * settings.pairsPerProblem * settings.problemsPerStep)
+            + settings.training(sequencesPerBatch: 2 * settings.problemsPerStep)
     }
 
     package func improve(in workshop: Workshop) async throws {
-        var queue = PracticeQueue(settings)
+        var queue = PracticeQueue(mostSamples: settings.samplesPerProblem, remembers: settings.remembers)
         let options = workshop.sampling(temperature: settings.temperature)
         try await workshop.fineTune(by: settings.plan, objective: PolicyGradient(normalization: .tokens)) { _ in
             let problems = try await queue.next(settings.problemsPerStep, from: workshop)
             let groups_P = try await workshop.rollouts(on: problems, samplesPerProblem: settings.samplesPerStep, options: options)
-            let pairs = zip(problems, groups_P).flatMap { queue.add($1, to: $0) }
+            let pairs = zip(problems, groups_P).compactMap { queue.add($1, to: $0) }
             await workshop.recordSelection(pairs.map(\.better))
             return pairs.flatMap { better, worse in
                 let avoided = TrainingExample(worse, advantage: -Float(settings.negativeWeight))
@@ -85,20 +82,14 @@ private struct PracticeQueue {
         var success: Episode?
     }
 
-    private struct Visit {
-        let problem: Problem
-        /// The visits that came directly before this one.
-        var earlier = 0
-        var episodes_G: [Episode] = []
-    }
-
-    private let settings: Practice.Settings
-    /// The visits that have no pair yet.
-    private var open: [Visit] = []
+    private let mostSamples: Int
+    private let remembers: Bool
+    /// The problems that have no pair yet, with their responses so far.
+    private var open: [(problem: Problem, episodes_G: [Episode])] = []
     private var histories: [Problem.ID: History] = [:]
     private var finished = 0, paired = 0
 
-    init(_ settings: Practice.Settings) { self.settings = settings }
+    init(mostSamples: Int, remembers: Bool) { (self.mostSamples, self.remembers) = (mostSamples, remembers) }
 
     /// The share of the finished visits whose own responses gave a pair; nil if none is finished.
     var pairedShare: Double? { finished == 0 ? nil : Double(paired) / Double(finished) }
@@ -111,39 +102,36 @@ private struct PracticeQueue {
                 if draw < Self.drawsPerPlace, histories[problem.id]?.skips ?? 0 > 0 {
                     histories[problem.id]?.skips -= 1
                 } else {
-                    open.append(Visit(problem: problem))
+                    open.append((problem, []))
                 }
             }
         }
         return open.map(\.problem)
     }
 
-    /// Adds responses to an open problem, and returns its pairs if it has some now.
-    mutating func add(_ episodes_G: [Episode], to problem: Problem) -> [Pair] {
-        guard let place = open.firstIndex(where: { $0.problem.id == problem.id }) else { return [] }
+    /// Adds responses to an open problem, and returns its pair if it has one now.
+    mutating func add(_ episodes_G: [Episode], to problem: Problem) -> Pair? {
+        guard let place = open.firstIndex(where: { $0.problem.id == problem.id }) else { return nil }
         open[place].episodes_G += episodes_G
         let sampled = open[place].episodes_G
         let judged = sampled.filter { $0.verdict.reward != nil }
-        let bestFirst = judged.sorted { (Self.reward($0), $0.logprob) > (Self.reward($1), $1.logprob) }
+        let best = judged.max { (Self.reward($0), $0.logprob) < (Self.reward($1), $1.logprob) }
         // The latest is a random draw. Always avoiding the most probable would push the policy towards improbable text.
-        let worstFirst = judged.reversed().sorted { Self.reward($0) < Self.reward($1) }
-        let pairs = zip(bestFirst, worstFirst).prefix(settings.pairsPerProblem).compactMap(Self.pair)
-        let best = bestFirst.first
+        let worst = judged.reversed().min { Self.reward($0) < Self.reward($1) }
+        let pair = Self.pair(best, worst)
         let isSolved = best.map { $0.verdict.isCorrect && $0.stopReason != .length } ?? false
-        guard !pairs.isEmpty || isSolved && sampled.count > 1 || sampled.count >= settings.samplesPerProblem else { return [] }
+        guard pair != nil || isSolved && sampled.count > 1 || sampled.count >= mostSamples else { return nil }
 
-        let earlier = open.remove(at: place).earlier
-        if !pairs.isEmpty && earlier < settings.revisits { open.append(Visit(problem: problem, earlier: earlier + 1)) }
+        open.remove(at: place)
         finished += 1
-        paired += pairs.isEmpty ? 0 : 1
+        paired += pair == nil ? 0 : 1
         var history = histories[problem.id] ?? History()
-        if isSolved && settings.remembers { history.success = best }
-        let remembered = isSolved ? nil : Self.pair(history.success, worstFirst.first)
-        let lessons = remembered.map { [$0] } ?? pairs
-        history.fruitless = lessons.isEmpty ? history.fruitless + 1 : 0
+        if isSolved && remembers { history.success = best }
+        let lesson = (isSolved ? nil : Self.pair(history.success, worst)) ?? pair
+        history.fruitless = lesson == nil ? history.fruitless + 1 : 0
         history.skips = (1 << min(history.fruitless, 4)) - 1
         histories[problem.id] = history
-        return lessons
+        return lesson
     }
 
     private static func pair(_ better: Episode?, _ worse: Episode?) -> Pair? {
