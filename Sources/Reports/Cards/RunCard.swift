@@ -237,7 +237,7 @@ extension RunCard {
         return """
             ## Data
 
-            \(source). All are of the training split: a problem's content decides its split, and evaluation problems are never trained on. \
+            \(source). All are of the training split, and evaluation problems are never trained on. \
             \(learned)
             """
     }
