@@ -10,11 +10,11 @@ from pathlib import Path
 
 from .card_figures import paired
 from .card_jobs import CARD_ROWS
-from .card_rates import HERE, LOW_RATE, parsed_runner, ungated_generation
+from .card_rates import LOW_RATE, parsed_runner, ungated_generation
 from .card_runs import CardRunner, CommandError, processor
 from .card_sums import WORKED
 from .jobs import Row, read_rows
-from .record import read_entries, write_entries
+from .record import RECORDS, read_entries, write_entries
 from .scoring import computed
 
 START = "start"
@@ -53,7 +53,7 @@ def measured(runner: CardRunner, name: str) -> Row:
 
 
 def main() -> None:
-    runner = parsed_runner(__doc__, HERE / "errors.json")
+    runner = parsed_runner(__doc__, RECORDS / "errors.json")
     entries = read_entries(runner.record)
     for name in (START, *SIZES):
         if all(entry["model"] != name for entry in entries):

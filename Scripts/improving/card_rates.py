@@ -10,9 +10,9 @@ from .card_jobs import CARD_ROWS, LABELLING, CardJob
 from .card_runs import CardRunner, CommandError
 from .card_sums import WORKED
 from .jobs import STAGE, Row
+from .record import RECORDS
 
-HERE = Path(__file__).resolve().parent
-BUILD = HERE.parents[1] / ".build"
+BUILD = Path(__file__).resolve().parents[2] / ".build"
 HIGH_RATE = 0.001
 LOW_RATE = 0.00025
 # Each recipe has about the size that five minutes give it.
@@ -48,7 +48,7 @@ def parsed_runner(description: str, record: Path) -> CardRunner:
 
 
 def main() -> None:
-    runner = parsed_runner(__doc__, HERE / "rates.json")
+    runner = parsed_runner(__doc__, RECORDS / "rates.json")
     print(f"| job | recipe | n | gain at {HIGH_RATE} | lead of {LOW_RATE} |\n|---|---|--:|---|---|")
     for job, recipe, size in TRIALS:
         high = result(runner, job, recipe, f"{size} recipe.learningRate={HIGH_RATE}")

@@ -14,7 +14,7 @@ import numpy as np
 
 from .jobs import JOBS, Row, read_rows
 from .measurement import Measurement, machine
-from .record import OURS, read_entries, write_entries
+from .record import OURS, RECORDS, read_entries, write_entries
 from .scoring import interval, statistics, value
 
 MINUTES = 5
@@ -69,7 +69,7 @@ def main() -> None:
     parser.add_argument("tasks", type=Path, help="the folder of the tasks")
     parser.add_argument("--work", type=Path, default=build / "confidence", help="the folder for runs and results")
     parser.add_argument("--program", default=str(build / "release/autodidact"))
-    parser.add_argument("--record", type=Path, default=Path(__file__).with_suffix(".json"), help="results that are not repeated")
+    parser.add_argument("--record", type=Path, default=RECORDS / "confidence.json", help="results that are not repeated")
     options = parser.parse_args()
     entries = read_entries(options.record)
     for name, rows in TESTED_ROWS.items():

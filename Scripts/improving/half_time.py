@@ -1,6 +1,6 @@
 """Compares five minutes of `improve --by weights` with ten and five minutes of AdamW; run it as `python -m improving.half_time`.
 
-Leave the machine idle. Scripts/peers/README.md has the method.
+Leave the machine idle. docs/background/measuring-speed.md has the method.
 """
 
 import argparse
@@ -9,7 +9,7 @@ from pathlib import Path
 
 from .jobs import JOBS
 from .measurement import Measurement, run_all
-from .record import OURS, table
+from .record import OURS, RECORDS, table
 
 EQUAL_TIME = "equal-time"
 ADAMW = ["--set", "training.optimizer=adamw"]
@@ -41,7 +41,7 @@ def main() -> None:
     parser.add_argument("jobs", nargs="+", choices=JOBS)
     parser.add_argument("--work", type=Path, default=root / ".build/half-time", help="the folder for runs and results")
     parser.add_argument("--program", default=str(root / ".build/release/autodidact"))
-    parser.add_argument("--record", type=Path, default=Path(__file__).with_suffix(".json"), help="the results so far")
+    parser.add_argument("--record", type=Path, default=RECORDS / "half_time.json", help="the results so far")
     parser.add_argument("--only", choices=[OURS, "peer", EQUAL_TIME], help="measure one side")
     parser.add_argument("--again", action="store_true", help="measure anew, and replace the entries of the record")
     options = parser.parse_args()

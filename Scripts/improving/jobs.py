@@ -38,7 +38,7 @@ class Job:
     # The encoders that `improve` chooses for the job, in its order.
     encoders: tuple[str, ...] = ENGLISH
     model: str = "HuggingFaceTB/SmolLM2-135M-Instruct"
-    # The frequency penalty of TRL's responses, where it won on validation rows; see README.md.
+    # The frequency penalty of TRL's responses, where it won on validation rows; see docs/background/measuring-improve.md.
     penalty: float = 0
 
     @property

@@ -1,7 +1,11 @@
 """The record of the measurements, which holds numbers and no text of any row, and its table."""
 
+import fcntl
 import hashlib
 import json
+import os
+from collections.abc import Iterator
+from contextlib import contextmanager
 from dataclasses import asdict, dataclass, field
 from pathlib import Path
 
@@ -9,6 +13,7 @@ from .jobs import Job, Row
 from .scoring import Statistics, lead, value
 
 OURS = "ours"
+RECORDS = Path(__file__).resolve().parents[1] / "records"
 
 
 @dataclass
@@ -48,8 +53,20 @@ class Record:
         return {entry.side: entry for entry in self.entries() if entry.job == job and entry.conditions == wanted}
 
     def keep(self, new: Entry) -> None:
-        entries = {(entry.job, entry.side): entry for entry in [*self.entries(), new]}
-        write_entries(self.path, [asdict(entries[key]) for key in sorted(entries)])
+        with locked(self.path):
+            entries = {(entry.job, entry.side): entry for entry in [*self.entries(), new]}
+            write_entries(self.path, [asdict(entries[key]) for key in sorted(entries)])
+
+
+@contextmanager
+def locked(record: Path) -> Iterator[None]:
+    """Lets one process at a time change a record. The lock is on its folder, since writing replaces the file."""
+    folder = os.open(record.parent, os.O_RDONLY)
+    try:
+        fcntl.flock(folder, fcntl.LOCK_EX)
+        yield
+    finally:
+        os.close(folder)
 
 
 def read_entries(path: Path) -> list[Row]:

@@ -15,6 +15,7 @@ import numpy as np
 from transformers import AutoTokenizer
 
 from .jobs import JOBS, Job, Row, read_rows
+from .record import RECORDS
 from .scoring import interval
 from .serving import post, served
 
@@ -96,7 +97,7 @@ def main() -> None:
     parser.add_argument("--tokens", type=int, default=24_000, help="the tokens that each arm trains on")
     parser.add_argument("--model", help="a model instead of SmolLM2-135M")
     parser.add_argument("--program", default=str(Path(__file__).resolve().parents[2] / ".build/release/autodidact"))
-    parser.add_argument("--record", type=Path, default=Path(__file__).with_suffix(".jsonl"), help="the arms so far, which are not repeated")
+    parser.add_argument("--record", type=Path, default=RECORDS / "settings.jsonl", help="the arms so far, which are not repeated")
     options = parser.parse_args()
     model = {"model": options.model} if options.model else {}
     trial = Trial(replace(JOBS[options.job], **model), options.tasks, options.program)

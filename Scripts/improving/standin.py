@@ -15,7 +15,7 @@ from http.server import BaseHTTPRequestHandler, ThreadingHTTPServer
 from pathlib import Path
 from typing import Any, TextIO
 
-RECORD = Path(__file__).with_name("takeover.json")
+RECORD = Path(__file__).resolve().parents[1] / "records/takeover.json"
 MODEL = "stand-in"
 PREFIX = "Customer message:\n"
 INSTRUCTIONS = {

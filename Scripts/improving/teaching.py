@@ -18,7 +18,7 @@ from .arms import ALL, GIVEN, SETTINGS, TAUGHT, agent_command
 from .jobs import JOBS, VALIDATION_SHARE, Row
 from .measurement import Measurement
 from .picture import Bars, picture
-from .record import OURS, Entry
+from .record import OURS, RECORDS, Entry
 from .scoring import interval, value
 from .serving import served
 
@@ -72,7 +72,7 @@ def measurement(setting: str, arm: str, seed: int, options: argparse.Namespace) 
     """The run of an arm; with all answers, and the same time, model and test rows, it is a recorded one of `bench-improve`."""
     job = JOBS.get(setting)
     if arm == ALL and job is not None and job.minutes == options.minutes and not options.validation and not options.model:
-        shared = {"only": OURS, "record": Path(__file__).with_name("ceilings.json")}
+        shared = {"only": OURS, "record": RECORDS / "ceilings.json"}
         return Measurement(setting, job, argparse.Namespace(**vars(options) | shared))
     return ArmMeasurement(setting, arm, seed, options)
 

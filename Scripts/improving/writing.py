@@ -15,7 +15,7 @@ from trl import SFTConfig, SFTTrainer
 
 from .jobs import Candidate, Job, Row
 
-# The rate for a batch of eight that won on validation rows with this model and adapter; see README.md.
+# The rate for a batch of eight that won on validation rows with this model and adapter; see docs/background/measuring-improve.md.
 RATE = 2e-3
 # The tokens of a batch; long rows get smaller batches, and so more steps and less padding.
 BATCH_TOKENS = 640

@@ -1,1 +1,1 @@
-"""The benchmark of self-teaching without given solutions; README.md has the method."""
+"""The benchmark of self-teaching without given solutions; docs/background/measuring-practice.md has the method."""

@@ -209,14 +209,8 @@ def with_seeds(first: Trial, seeds: int = 2) -> list[Trial]:
     return [first, *(reseeded(first, seed) for seed in range(2, seeds + 1))]
 
 
-def on_puzzles(label: str, changes: str, recipe: str = "grpo") -> Trial:
-    return Trial("puzzles", label, recipe, f"{changes} learningRate=3e-5")
-
-
 ENGINE = f"{SHORTCUTS['vocabulary']} {SHORTCUTS['8bit']}"
-REVISITS = "problemsPerStep=16 samplesPerProblem=4 revisits=3 pairsPerProblem=2 remembers=false decaySteps=2"
-
-
+ENGINE_PUZZLES = Trial("puzzles", "engine", "grpo", f"steps=20 problemsPerStep=4 {ENGINE} learningRate=3e-5")
 FAST_PUZZLES = fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=640)
 MUON = "training.optimizer=muon training.frozenShare=0.4 learningRate=1e-4"
 
@@ -238,8 +232,7 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(trial("instructions", method, 3e-5, responses=3200) for method in METHODS),
     *(fast_trial(setting, "3e-5", "learningRate=3e-5") for setting in ("instructions", "puzzles", "programs", "word-problems")),
     *with_seeds(FAST_PUZZLES),
-    *with_seeds(on_puzzles("engine", f"steps=20 problemsPerStep=4 {ENGINE}"), seeds=4),
-    *with_seeds(on_puzzles("revisits", f"steps=10 {REVISITS} {ENGINE}", "practice"), seeds=4),
+    *with_seeds(ENGINE_PUZZLES, seeds=4),
     *with_seeds(trial("puzzles", "grpo", 3e-5), seeds=4)[1:],
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),

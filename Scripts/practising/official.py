@@ -19,7 +19,7 @@ def checkers(data: Path) -> Any:
     # IFBench would try to download what NLTK lacks, and would not say if that failed.
     for path in [data / "IFBench/evaluation_lib.py", *(data / "nltk_data" / folder for folder in NLTK_FOLDERS)]:
         if not path.exists():
-            raise FileNotFoundError(f"{path} is missing; Scripts/practising/README.md says where it comes from")
+            raise FileNotFoundError(f"{path} is missing; docs/background/measuring-practice.md says where it comes from")
     importlib.import_module("nltk").data.path.insert(0, str(data / "nltk_data"))
     importlib.import_module("langdetect").DetectorFactory.seed = 0
     sys.path.insert(0, str(data / "IFBench"))

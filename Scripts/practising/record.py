@@ -1,15 +1,12 @@
 """The record of the experiments, which holds numbers and no text of any row, and its tables."""
 
-import fcntl
 import math
-import os
 import statistics
-from pathlib import Path
 
 from improving.jobs import Row
-from improving.record import read_entries, write_entries
+from improving.record import RECORDS, locked, read_entries, write_entries
 
-RECORD = Path(__file__).with_name("record.json")
+RECORD = RECORDS / "practice.json"
 
 
 def recorded() -> dict[str, Row]:
@@ -18,13 +15,9 @@ def recorded() -> dict[str, Row]:
 
 def keep(entry: Row) -> None:
     """Adds an entry; one process for each core may do so at the same time."""
-    folder = os.open(RECORD.parent, os.O_RDONLY)
-    try:
-        fcntl.flock(folder, fcntl.LOCK_EX)
+    with locked(RECORD):
         entries = recorded() | {entry["name"]: entry}
         write_entries(RECORD, [entries[name] for name in sorted(entries)])
-    finally:
-        os.close(folder)
 
 
 def gain(after: str, before: str) -> str:

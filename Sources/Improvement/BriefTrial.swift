@@ -4,7 +4,7 @@ import Systems
 
 /// The first part of the language model's first stage, which shows whether it can catch up with a predictor.
 ///
-/// Scripts/improving/README.md has the figures behind the rule.
+/// docs/background/measuring-improve.md has the figures behind the rule.
 struct BriefTrial: Sendable, Hashable, Codable {
     /// The stage as it was planned without a trial.
     let whole: StagePlan

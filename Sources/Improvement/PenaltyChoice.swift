@@ -6,7 +6,7 @@ import Texts
 ///
 /// A small model often repeats a phrase up to the token limit. The penalty ends such loops, but it harms texts that must repeat tokens.
 struct PenaltyChoice {
-    /// The one value that is tried; Scripts/improving/README.md compares it with other remedies.
+    /// The one value that is tried; docs/background/measuring-improve.md compares it with other remedies.
     static let candidate: Float = 0.5
     /// The setting by which the gates decode with it.
     static let settingKey = "evaluation.frequencyPenalty"

@@ -17,7 +17,7 @@ extension StagePlanner {
     /// The next stage, with its share of the time that is left.
     ///
     /// Bare results are learned briefly, and with all the time if that clearly gains. Then the methods of practice follow in the order
-    /// of their trials (Scripts/practising/README.md), each until the gate refuses it.
+    /// of their trials (docs/background/measuring-practice.md), each until the gate refuses it.
     func screenedCandidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
         if triesResults(after: stages) { return (fineTuning(), Self.trialShare) }
         if given > 0 && stages.count == 1 && stages[0].isPromoted { return (fineTuning(), 1) }

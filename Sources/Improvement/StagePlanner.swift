@@ -173,7 +173,7 @@ struct StagePlanner: Sendable {
 
     /// The settings that halve an adapter's batches while the time or the texts allow fewer than 200 steps.
     ///
-    /// Scripts/improving/README.md has the validation losses.
+    /// docs/background/measuring-improve.md has the validation losses.
     private func smallerBatches(seconds: Double) -> [String: String] {
         guard defaults.settings["adapter.rank"] != nil else { return [:] }
         let batch = fittingBatch(seconds: seconds)
@@ -184,7 +184,7 @@ struct StagePlanner: Sendable {
 
     /// The optimiser and the higher rate of a new adapter in at most 1,000 steps; the rate falls with the batch's square root.
     ///
-    /// Scripts/improving/README.md and Scripts/peers/README.md have the validation losses.
+    /// docs/background/measuring-improve.md and docs/background/measuring-speed.md have the validation losses.
     private func shortTraining(seconds: Double) -> [String: String] {
         guard defaults.settings["adapter.rank"] != nil, choosesByValidation, !continues else { return [:] }
         // For recorded episodes, the higher rate was measured only in a short stage before practice.
@@ -303,7 +303,8 @@ struct StagePlanner: Sendable {
 
     /// The share of the time for the first 40 steps on the given answers; all of it if they take over half.
     ///
-    /// After fewer steps, or in less time, self-teaching has been refused and left a weak model (Scripts/improving/TEACHING.md).
+    /// After fewer steps, or in less time, self-teaching has been refused and left a weak model
+    /// (docs/background/measuring-self-teaching.md).
     private func leastFirstShare(of seconds: Double) -> Double {
         guard choosesByValidation, !continues else { return 0 }
         // Neither given preferences nor the search for equations need right samples from the model.

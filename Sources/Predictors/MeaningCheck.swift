@@ -10,7 +10,7 @@ package struct MeaningCheck: Sendable, Hashable, Codable {
     /// The least likeness that passes, on the scale of those bytes.
     private var limit: Float = 0
 
-    /// Scripts/clients/README.md has the measurements for these two.
+    /// docs/background/measuring-serving.md has the measurements for these two.
     private static let neighbours = 3, passingShare = 0.99
     /// The stored form has at most about half a megabyte for a small encoder.
     private static let mostReferences = 1_000

@@ -4,7 +4,7 @@ import TaskLibrary
 import Texts
 
 // Self-training: the best models answer the rows that have no answer, and students learn those answers under noise (arXiv:1911.04252).
-// Scripts/improving/TEACHING.md compares the alternatives.
+// docs/background/measuring-self-teaching.md compares the alternatives.
 extension PredictorSearch {
     /// The most rows without an answer, and the most words in them, that are used; the graph of neighbours has a quadratic cost.
     static let largestPool = (rows: 20_000, positions: 300_000)

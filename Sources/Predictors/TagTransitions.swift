@@ -7,7 +7,7 @@ struct TagTransitions: Sendable, Hashable, Codable {
     /// For each tag, the score of each tag before it, [width · width]; a text begins after an O.
     let scores: [Float]
 
-    /// The limits within which a tagger gets such scores; Scripts/improving/README.md has their gain.
+    /// The limits within which a tagger gets such scores; docs/background/measuring-improve.md has their gain.
     private static let most = (rows: 1_000, width: 201)
     /// The weight of the counts beside the logits.
     private static let weight: Float = 0.6

@@ -17,7 +17,7 @@ struct WordNetwork: Sendable {
     /// The kinds of job that it can learn: those with one answer for a whole text.
     static let kinds: [Target.Kind] = [.label, .labelSet, .score]
     private static let tableName = "embedding"
-    /// Longer vectors and more passes gained nothing (Scripts/improving/README.md).
+    /// Longer vectors and more passes gained nothing (docs/background/measuring-improve.md).
     private static let width = 128, hiddenWidth = 512, batch = 128, passes = 4, fewestSteps = 300
     private static let perceptronRate: Float = 0.003, tableRate: Float = 0.01
     /// The probability that an n-gram is left out in training.

@@ -332,7 +332,7 @@ struct AtlasPageTests {
             try FileManager.default.contentsOfDirectory(atPath: folder.path).map { folder.appendingPathComponent($0).path }
         }
         let orphans = Set(present.filter { $0.hasSuffix(".md") || $0.hasSuffix(".svg") }).subtracting(files.map(\.url.path))
-        #expect(orphans.isEmpty)
+        #expect(orphans == [folder.appendingPathComponent("README.md").path])
         #expect(try #require(files.last).text.split(whereSeparator: \.isWhitespace).count < 3000)
     }
 }

@@ -59,7 +59,7 @@ struct ModelFamily: Hashable, Sendable {
     var padTokenID: Int32?
     /// The family's own names for fields that most families name differently.
     var fieldNames: [ModelConfiguration.Key: ModelConfiguration.Key] = [:]
-    /// The factor of the usual learning rates; Scripts/practising/README.md has the measurements for Granite.
+    /// The factor of the usual learning rates; docs/background/measuring-practice.md has the measurements for Granite.
     var learningRateFactor = 1.0
 
     /// The name of a field in its files.

@@ -19,7 +19,7 @@ package struct CommandResult: CardResult, Hashable, Decodable {
         \(commands.joined(separator: "\n"))
         ```
 
-        \(setup) Brackets hold 95 % intervals ([method](../Scripts/improving/README.md#the-commands-of-the-cards)).
+        \(setup) Brackets hold 95 % intervals ([method](../docs/background/measuring-improve.md#the-commands-of-the-cards)).
 
         \(findings.map { "- " + $0 }.joined(separator: "\n"))
         """

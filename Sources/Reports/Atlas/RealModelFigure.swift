@@ -39,7 +39,7 @@ package struct RealModelFigure: CardResult, Hashable, Decodable {
 
         With \(model), `\(variant)` reached \(Figures.fixed(accuracy, 1)) % on \(data). Each method had \(cost). The figures are \
         from \(n) \(split) rows and \(counted(seeds, "seed")), with 95 % intervals \
-        ([method](../Scripts/improving/TEACHING.md#published-systems)).
+        ([method](../docs/background/measuring-self-teaching.md#published-systems)).
 
         - The system \(baseline.outcome) its baseline, \(baseline.figures).
         - It \(plain.outcome) the best plain method, \(plain.figures).
