@@ -5,8 +5,10 @@ import Texts
 /// The first of these forms that the response has decides: a JSON field `answer`, the last `\boxed{…}`, the last `####`, and the
 /// announcements, such as `The answer is`. `JudgedResponse` has already reduced the response to its `<answer>` tag.
 ///
-/// Two boxes in a row, two differing announcements in a row, and a negated box state no answer. An announcement does not count if a
-/// correction follows.
+/// - Two different boxes that are joined by `or`, `and` or a comma are read as a list of two values, not as a single answer.
+/// - A response has no answer if its last box is negated, as in `not \boxed{5}`.
+/// - A response has no answer if it announces two different short answers in consecutive sentences.
+/// - An announcement is ignored if the response corrects itself afterwards.
 package struct MarkedAnswer: Sendable {
     enum Form: Sendable { case field, box, hashes, announcement }
 

@@ -2,11 +2,12 @@
 ///
 /// Each verifier finds its candidates (numbers, letters, the row's words) in a file of its own. The same rules apply to all of them:
 ///
-/// 1. A candidate counts only if it is asserted: not asked, supposed, negated or withdrawn.
-/// 2. A candidate in a reason, check or explanation counts only if there is no other.
-/// 3. Candidates that are joined by `or`, `and` or commas are a list and state no answer.
-/// 4. Words and numbers that repeat the question are not an answer.
-/// 5. A response that declines to answer or breaks off states none.
+/// 1. A candidate counts only if the response asserts it. It does not count in a question or a supposition, or if it is negated or taken
+///    back.
+/// 2. A candidate inside a justification, a check or an explanation counts only if there is no other candidate.
+/// 3. Candidates that are joined by `or`, `and` or commas form a list, and none of them counts as the answer.
+/// 4. Words and numbers that only repeat the question are not an answer.
+/// 5. A response has no answer if it declines to answer or stops in mid-sentence.
 struct ProseAnswer {
     let response: Passage
     let prompt: Passage

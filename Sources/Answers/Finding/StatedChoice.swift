@@ -1,9 +1,13 @@
 /// The choice that a response settles on, named by its letter, its text or its place.
 ///
-/// A response names a choice by its letter, its text or its place (`option 2`, `the second one`). The last choice that it calls right,
-/// concludes or corrects to counts. Otherwise it must assert only one. A letter in a term (`50°C`, `∠C`, `vitamin D`, `C#`) names no
-/// choice, and a digit alone only if the question numbers its choices. In a box, a field or an English announcement, `C major` names C only
-/// if `major` is in the text of that choice.
+/// A response may name a choice by its letter, by its text or by its position (`option 2`, `the second one`). In prose, the answer is the
+/// last choice that the response selects explicitly: by calling it correct, by concluding with it, or by naming it in a correction. If the
+/// response selects no choice explicitly, it must assert exactly one choice, near its beginning or its end.
+///
+/// - A letter that is part of a term does not name a choice: `50°C`, `∠C`, `vitamin D`, `C#`.
+/// - A bare digit is read as the label of a choice only if the question numbers its choices.
+/// - In a marked answer, a letter with a word after it may also be a term: `C major` names choice C only if the text of choice C contains
+///   `major`. For announcements such as "The answer is", this rule applies only in English.
 package enum StatedChoice {
     /// The label, a capital letter or a digit, and the layer that found it; nil if the response settles on none.
     ///

@@ -2,19 +2,31 @@ import Texts
 
 /// The number that a response states as its answer.
 ///
-/// Marked text that begins with a number states that number. Otherwise the last sentence that asserts a number counts, and in it the last
-/// number that the question does not give. Labels (`step 3`) and the parts after a total are ignored. A bound (`at most 42`) counts only if
-/// the problem asks for one, as `How many can she buy?` does.
+/// If a marked answer begins with a number, that number is the answer. Otherwise the verifier takes the last sentence that asserts a
+/// number. From that sentence it takes the last number, preferring numbers that are not in the question. It skips a number that only names
+/// something, as in `step 3`. If a total is followed by the parts that add up to it, the verifier takes the total. A bound such as
+/// `at most 42` is an answer only if the question asks for a bound, as `How many can she buy?` does.
 ///
-/// `number` reads decimals, fractions and mixed numbers (`3/4`, `2 1/2`, `\frac{1}{2}`), `6e-3`, `6 × 10^3`, and grouped digits
-/// (`1,234,567`, `1.234.567,5`, `12,34,567`, `12 500`, `1'234`). `3,5` is 3.5; `1.234` is less than two, but `1.234 €` is not. `1.2
-/// million` is 1,200,000, unless the question asks for millions. It ignores currency, percent signs and units with their powers (`24 m²`).
-/// Dates, times, ranges (`3 to 5`), alternatives (`3 or 5`) and calculations (`17 + 25`, `2^5`) state no number. In both layers, neither
-/// does a number that an operator, root, variable or LaTeX command other than a unit touches: `42\pi`, `√42`, `42x`, `42 times 2`, `42 and
-/// a half`. Operators in words are known mainly in English. A number in words counts if the response has no digits, or if it is new and all
-/// digits only repeat the question.
+/// The verifier reads these notations:
 ///
-/// A row may hold a whole right response in place of the bare answer. The verifier reads it in the same way.
+/// - Decimals, fractions and mixed numbers: `0.75`, `3/4`, `\frac{1}{2}`, `2 1/2`.
+/// - Scientific notation: `6e-3`, `6 × 10^3`.
+/// - Grouped digits: `1,234,567`, `1.234.567,5`, `12,34,567`, `12 500`, `1'234`.
+/// - A decimal comma: `3,5` is 3.5. A single point is a decimal point, as in `1.234`, but the amount `1.234 €` is read as 1234.
+/// - Words for large numbers: `1.2 million` is 1,200,000. If the question asks how many millions, it is 1.2.
+/// - Numbers in words, if the response has no digits. A number in words also counts if it is not in the question, and all the response's
+///   numbers in digits are quoted from the question.
+///
+/// Currency signs, percent signs and units are ignored, including a unit's exponent: `24 m²` is 24.
+///
+/// The following do not count as a number, either in a marked answer or in prose:
+///
+/// - Dates, times, ranges (`3 to 5`) and alternatives (`3 or 5`).
+/// - Unfinished calculations, such as `17 + 25` and `2^5`.
+/// - A number that is combined with an operator, a root, a variable or a LaTeX command other than a unit: `42\pi`, `√42`, `42x`,
+///   `42 times 2`, `42 and a half`. Operators that are written as words are recognised mainly in English.
+///
+/// A row's answer may be a whole correct response instead of a bare number. The verifier then finds the number in it by the same rules.
 package enum StatedNumber {
     /// The number of a text without thoughts, and the layer that found it.
     package static func find(in text: String, to question: String = "") -> (value: LastNumber, layer: AnswerLayer) {

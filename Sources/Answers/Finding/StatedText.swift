@@ -2,15 +2,17 @@ import Texts
 
 /// A short text that a response gives as its answer, such as a name or a label.
 ///
-/// In prose, the row's answer must be the first new name in the sentence that answers the question. That is the first sentence, or the one
-/// that repeats most of the question. So `It flows into the Black Sea, near Romania` does not answer `Romania`.
+/// In prose, the verifier looks for the reference in two sentences: the first sentence, and the sentence that repeats most of the question.
+/// In one of these, the reference must be the first name that does not come from the question. So
+/// `It flows into the Black Sea, near Romania` is wrong if the reference is `Romania`.
 ///
-/// A longer label is another label: `C++` is not `C`, `very positive` is not `positive`, and `cancel for fraud` is not `cancel`. A name may
-/// have a first name or title before it, or one more word after it, unless the longer name is the answer of another row (in files with up
-/// to 1,000 different answers). Synonyms and paraphrases are refused: list them as further answers of the row.
+/// A label with something added to it is a different label: `C++` is not `C`, `very positive` is not `positive`, and `cancel for fraud` is
+/// not `cancel`. A proper name may have a first name or a title before it, or one more word after it. But such a longer name is wrong if it
+/// is the answer of another row. Synonyms and paraphrases are wrong too; to accept them, list them as further answers of the row.
 ///
-/// Two labels state no answer, also if one is a word of the lexicon: `positive or negative`, `false, true`, `left and right`. The verifier
-/// knows the answers of the other rows and common sets such as yes and no.
+/// A response that offers two labels has no answer: `positive or negative`, `false, true`, `left and right`. This holds even if a label is
+/// also an everyday word, such as `right`. The verifier recognises common sets of labels, such as yes and no, and the answers of the other
+/// rows. It uses the other rows' answers only if the file has at most 1,000 different answers.
 package enum StatedText {
     private static let outer = Set(" \t\n\r*_\"`'$“”«»「」《》".unicodeScalars)
 

@@ -1,8 +1,9 @@
 /// A final mathematical answer: its text, and its value if it can be parsed.
 ///
-/// LaTeX as in the answers of MATH, or plain text: numbers, fractions, roots, powers, π, e, i, letters, functions, units, money,
-/// percentages, degrees, tuples, vectors, matrices, sets, intervals, inequalities, equations, ± and letters of multiple choice. The parser
-/// reads all of a text or nothing of it.
+/// An answer may be plain text, or LaTeX as in the answers of the MATH dataset. It may contain numbers, fractions, roots, powers, π, e, i,
+/// variables, functions, units, amounts of money, percentages, degrees, tuples, vectors, matrices, sets, intervals, inequalities,
+/// equations, ± and the letters of multiple-choice options. If any part of an answer cannot be parsed, the whole answer counts as
+/// unparsable.
 package struct MathAnswer: Sendable {
     /// The text as it was written, without surrounding markup.
     package let text: String

@@ -2,22 +2,27 @@ import BigInt
 
 /// A comparison of an answer with a reference, which is not symmetric because only the reference is trusted.
 ///
-/// `MathAnswer` lists the notation. An ambiguous or unreadable answer, such as `1/2x`, is right only if it is written like the reference;
-/// `check` counts such rows. Equality is proved by exact arithmetic, with these rules:
+/// An answer that is unparsable or ambiguous, such as `1/2x`, is right only if it is written the same way as the reference. `check` counts
+/// the rows whose reference cannot be parsed. All other answers are compared with the reference by exact arithmetic, with these rules:
 ///
-/// - Decimals: a decimal equals exactly what it says; if the *reference* has four significant digits or more, an exact non-terminating
-///   answer that rounds to it also counts (π for 3.142; never 3.14 for π, 0.33 for ⅓).
-/// - Calculations: if the reference is a plain number, an unfinished sum, product or function (`17*23`) is wrong; powers, roots, factorials
-///   and binomials count.
-/// - Repetitions: an answer copied from the question is wrong, unless it is written like the reference or is a plain number.
-/// - Units: one side may omit them; otherwise they must agree after conversion (metric, imperial, time, money).
-/// - Percent: `50%` is 0.5; the sign may be missing above 1 (`50` for 50 %), not below.
-/// - Several values: any order, each as often (`5 or 6` are two values); the reference's order for words and letters, or if the question
-///   asks for an order.
-/// - Brackets: a set may omit its braces, a point may not; `(2,5)` is a point or an interval; a column vector is a tuple.
-/// - Equations: `x = 5` may be written `5`; if the reference is solved for a variable, the answer must be; otherwise a multiple of the
-///   equation counts.
-/// - Base: `101_2` may be written `101`, not 5.
+/// - Decimals: a decimal stands for its exact value, so `3.14` is wrong for the reference π, and `0.33` is wrong for ⅓. Only the reference
+///   may be rounded, and only to four or more significant digits. An exact answer with infinitely many decimal places is then right if it
+///   rounds to the reference: π is right for the reference `3.142`.
+/// - Calculations: if the reference is a plain number, an unevaluated sum, product or function call, such as `17*23`, is wrong. Powers,
+///   roots, factorials and binomial coefficients may stay unevaluated.
+/// - Copies: an expression that is copied from the question is wrong even if it has the right value. It is accepted only if it is written
+///   the same way as the reference, or is a plain number in its simplest form.
+/// - Units: the answer or the reference may omit its unit. If both have a unit, the quantities must be equal after conversion. The verifier
+///   knows metric and imperial units, and units of time and money.
+/// - Percentages: `50%` equals `0.5`. If the number is greater than 1, the percent sign may also be omitted: `50` is right for `50%`, but
+///   `0.5` is wrong for `0.5%`.
+/// - Several values: an answer such as `5 or 6` must have each value as often as the reference does, in any order. The order must be that
+///   of the reference only if the values are words or letters, or if the question asks for an order.
+/// - Brackets: a set may be written without its braces, but a point needs its parentheses. `(2,5)` can match a point or an open interval. A
+///   column vector matches the tuple with the same entries.
+/// - Equations: `x = 5` may be written as `5`. If the reference is an equation that is solved for a variable, the answer must be solved for
+///   that variable too. For any other equation, a non-zero multiple of the equation is also right.
+/// - Number bases: the binary number `101_2` may be written as `101`, but not as `5`.
 struct MathComparison {
     var algebra = Algebra(work: 60_000)
     /// Whether the items of a list must be in the reference's order.

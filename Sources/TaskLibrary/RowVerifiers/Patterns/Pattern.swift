@@ -1,12 +1,19 @@
 /// A regular expression that is matched in time linear in the length of any text.
 ///
-/// It may use characters, `.`, sets such as `[^a-f\d]`, `\d \w \s` and their complements (`\d` and `\w` ASCII, `\s` Unicode), `\b \B`,
-/// `^ $ \A \z`, alternatives, groups, the repetitions `* + ? {m} {m,} {m,n}`, escapes, and the flags `(?i)`, `(?m)`, `(?s)` at the start.
-/// Groups capture nothing, and a lazy repetition acts like a greedy one: neither changes whether a text matches. Backreferences,
-/// lookarounds, and possessive or atomic parts are refused: no automaton has them.
+/// A pattern may use:
 ///
-/// A pattern is compiled to an automaton whose states are followed all at once, character by character (Thompson, CACM 11(6), 1968), so the
-/// work is at most characters × states, and the states are bounded: backtracking, which needs exponential time for `(a+)+b`, cannot happen.
+/// - literal characters, escapes, `.`, and character classes such as `[^a-f\d]`
+/// - `\d`, `\w`, `\s` and their complements; `\d` and `\w` match only ASCII characters, and `\s` matches all Unicode white space
+/// - the anchors `^`, `$`, `\A`, `\z`, `\b` and `\B`
+/// - alternation, groups, and the quantifiers `*`, `+`, `?`, `{m}`, `{m,}` and `{m,n}`
+/// - the flags `(?i)`, `(?m)` and `(?s)`, at the start of the pattern
+///
+/// Groups capture nothing, and a lazy quantifier acts like a greedy one; neither affects whether a text matches. Backreferences,
+/// lookarounds, possessive quantifiers and atomic groups are refused, because the automaton cannot express them.
+///
+/// The matcher reads the text once and tracks all active states of the automaton together (Thompson, CACM 11(6), 1968). So the work is at
+/// most the number of characters times the number of states, which is limited. The matcher never backtracks, so even a pattern such as
+/// `(a+)+b` cannot take exponential time.
 struct Pattern: Sendable {
     /// As it was written.
     let text: String

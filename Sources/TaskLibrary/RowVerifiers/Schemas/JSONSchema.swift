@@ -2,11 +2,19 @@ import Texts
 
 /// A schema for JSON values: a subset of JSON Schema, draft 2020-12.
 ///
-/// It may use `type`, `enum`, `const`; `properties`, `required`, `additionalProperties`, `minProperties`, `maxProperties`; `items`,
-/// `prefixItems`, `minItems`, `maxItems`, `uniqueItems`; `minimum`, `maximum`, `exclusiveMinimum`, `exclusiveMaximum`, `multipleOf`;
-/// `minLength`, `maxLength`, `pattern` (as `Pattern` reads it, found anywhere); `anyOf`, `allOf`, `oneOf`, `not`; `$defs` with `$ref` to
-/// them, or to `#`. `$schema`, `$comment`, `title`, `description`, `default`, `examples`, `deprecated` are ignored. Any other
-/// keyword is refused: ignoring it would accept values that its author meant to forbid. Numbers are compared exactly.
+/// A schema may use these keywords:
+///
+/// - for any value: `type`, `enum`, `const`
+/// - for objects: `properties`, `required`, `additionalProperties`, `minProperties`, `maxProperties`
+/// - for arrays: `items`, `prefixItems`, `minItems`, `maxItems`, `uniqueItems`
+/// - for numbers, which are compared exactly: `minimum`, `maximum`, `exclusiveMinimum`, `exclusiveMaximum`, `multipleOf`
+/// - for strings: `minLength`, `maxLength`, and `pattern`, which has the syntax of the verifier `regex` and may match anywhere in the
+///   string
+/// - to combine schemas: `anyOf`, `allOf`, `oneOf`, `not`
+/// - to reuse schemas: `$defs`, and `$ref` to an entry of `$defs` or to the whole schema (`#`)
+///
+/// `$schema`, `$comment`, `title`, `description`, `default`, `examples` and `deprecated` are ignored. A schema with any other keyword is
+/// refused, because ignoring that keyword would accept values that the schema's author meant to forbid.
 struct JSONSchema: Sendable {
     let root: SchemaNode
     /// The schemas of `$defs`, by name.
