@@ -66,31 +66,37 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
 
     /// The outcome of `apply`.
     public struct Summary: Sendable, Hashable, Codable {
-        /// The run of the language model, or its name if no run is known to have made it; empty for a predictor without one.
+        /// The id of the run that made the language model, or the model's name if no such run is known.
+        ///
+        /// It is empty if a predictor answered and its improvement trained no language model.
         public let runID: String
-        /// The improvement whose result that run holds; nil for other runs and models.
+        /// The id of the improvement that produced the model or predictor; nil if it did not come from `improve`.
         public let improvement: String?
-        /// The file that was written.
+        /// The path of the output file.
         public let output: String
-        /// All rows in it.
+        /// The number of rows in the output file.
         public let rows: Int
-        /// The rows that an interrupted call had answered before.
+        /// The number of rows that an earlier, interrupted `apply` had already answered.
         public let resumed: Int
-        /// The rows without a response, because their prompt is empty, too long for the model, or refused by its endpoint.
+        /// The number of rows without a response, because the prompt was empty, too long for the model, or refused by the endpoint.
         public let unanswered: Int
-        /// The precision at which the model answered; nil at a service.
+        /// The precision at which the language model answered; nil for a remote model or a predictor.
         public internal(set) var precision: Precision?
-        /// The arithmetic of its matrix products; nil at a service.
+        /// The number format of the model's matrix products; nil for a remote model, and for a predictor that is not quantised.
         public internal(set) var arithmetic: Arithmetic?
-        /// The solver that answered; nil for the most probable response.
+        /// The solver that answered; nil if none was used, so that each row got the model's most probable response.
         public internal(set) var solver: String?
         /// The predictor that answered; nil for a language model.
         public internal(set) var winner: String?
-        /// The responses that reached the token limit; nil, like the next two counts, if an earlier release began the output.
+        /// The number of responses that were cut off at the token limit.
+        ///
+        /// This count and the next two are nil if `apply` resumed an output file that an earlier release began.
         public let truncatedResponses: Int?
-        /// The rows of whose prompt a predictor read only a part.
+        /// The number of rows whose prompt was too long for the predictor, which read only a part of it.
         public let truncatedInputs: Int?
-        /// The whole responses that lack the form of the given answers, such as calculations without a value.
+        /// The number of responses that were not cut off but lack the format of the training answers.
+        ///
+        /// An example is a calculation that cannot be evaluated.
         public let malformedResponses: Int?
     }
 

@@ -23,7 +23,7 @@ public struct PredictRequest: Sendable, Hashable, Codable {
     /// The root of the draws of a model that samples; they also depend on the table, so that no row is always lucky.
     public var seed: UInt64 = 1
 
-    /// The result of a request.
+    /// The result of `apply` for a model of numeric data.
     public struct Summary: Sendable, Hashable, Encodable {
         /// The number of rows.
         public let rows: Int

@@ -1,47 +1,49 @@
-/// The effect of each attempt in an evaluation of an `AttemptsTask`.
+/// The results after each attempt, for an evaluation in which the model may retry a problem after feedback.
 public struct AttemptReport: Sendable, Hashable, Codable {
-    /// The feedback, as `--feedback` names it.
+    /// The kind of feedback, as `--feedback` names it.
     public let feedback: String
-    /// Every use of knowledge that a new question does not offer; empty if there is none.
+    /// A sentence for each way in which the attempts used information that is unavailable for a new question, such as the right answer.
+    ///
+    /// The list is empty if they used no such information.
     public let oracles: [String]
-    /// The sampled episodes.
+    /// The results of the episodes with sampled responses.
     public internal(set) var sampled: Course
-    /// The greedy episodes; nil if there are none apart from the samples.
+    /// The results of the episodes with greedy responses; nil if no separate greedy episodes were played.
     public internal(set) var greedy: Course?
 
-    /// The figures of some episodes, turn by turn.
+    /// The results of a set of episodes, attempt by attempt.
     public struct Course: Sendable, Hashable, Codable {
-        /// The episodes whose attempts could all be judged.
+        /// The number of episodes in which every attempt got a verdict.
         public let episodes: Int
-        /// The figures after each attempt, from the first.
+        /// The results after each attempt, in order.
         public let turns: [AttemptFigures]
-        /// New samples in place of the later attempts; nil if they were not drawn, as for the gate's evaluations.
+        /// A control that spends the tokens of the later attempts on fresh samples; nil if it was not run, as in the gate's evaluations.
         public internal(set) var newSamples: NewSamples?
     }
 
-    /// The figures of one attempt.
+    /// The results of one attempt, such as the second, over all episodes.
     public struct AttemptFigures: Sendable, Hashable, Codable {
-        /// The episodes that made it.
+        /// The number of episodes that made this attempt.
         public let made: Int
-        /// Those that went from wrong to right.
+        /// The number of episodes in which this attempt was right and the previous one wrong.
         public let fixed: Int
-        /// Those that went from right to wrong.
+        /// The number of episodes in which this attempt was wrong and the previous one right.
         public let broken: Int
-        /// The share of all episodes whose standing attempt is then right, with its interval over problems.
+        /// The accuracy after this attempt, with its interval over problems; an episode that ended earlier counts with its last attempt.
         public let accuracy: Estimate
     }
 
-    /// The control: each episode keeps its first attempt, and the tokens of all later ones go to new samples without feedback.
+    /// A control in which each episode keeps its first attempt, and spends the later attempts' tokens on fresh samples without feedback.
     public struct NewSamples: Sendable, Hashable, Codable {
-        /// The way in which one response is chosen.
+        /// The rule by which the control chooses one of its responses, such as `majority vote`.
         public let rule: String
-        /// The share of right responses.
+        /// The share of the chosen responses that are right.
         public let accuracy: Estimate
-        /// The mean number of new samples of an episode.
+        /// The mean number of fresh samples in an episode.
         public let samples: Double
-        /// The mean tokens of an episode of the control, with those of a critic.
+        /// The mean number of tokens that the control spent on an episode, including a critic's tokens.
         public let tokens: Double
-        /// The mean tokens of an episode of attempts, with those of feedback and critic.
+        /// The mean number of tokens that the attempts spent on an episode, including the tokens of feedback and of a critic.
         public let attemptTokens: Double
         /// The accuracy of the attempts minus that of the control, paired by problem.
         public let difference: Estimate

@@ -26,13 +26,15 @@ public struct RecordedCall: Sendable, Hashable, Codable {
     }
 }
 
-/// The numbers of model calls in some episodes, and of those that got sampled tokens back.
+/// The counts of the model calls in a set of episodes.
 public struct CallCounts: Sendable, Hashable, Codable {
-    /// The episodes that made a call.
+    /// The number of episodes that called the model.
     public let episodes: Int
-    /// All their calls.
+    /// The total number of calls in those episodes.
     public let calls: Int
-    /// The calls that repeated an earlier reply, whose sampled tokens were put back.
+    /// The number of calls whose messages included an earlier reply of the model.
+    ///
+    /// For such a reply, Autodidact reuses the sampled tokens instead of tokenising its text again.
     public let joined: Int
 
     /// Counts the calls of episodes; nil if they made none, as in tasks without an agent or tools.
@@ -65,13 +67,13 @@ public struct CallCounts: Sendable, Hashable, Codable {
 
 /// One turn of an episode as text, for reports.
 public struct TurnText: Sendable, Hashable, Codable {
-    /// Its author.
+    /// Who wrote the turn: the environment or the policy (the model).
     public let role: Role
-    /// Its text.
+    /// The turn's text.
     public let text: String
-    /// The verdict on a policy's turn before the last; nil if it got none.
+    /// The verdict on this turn, if it is a turn of the model other than its last; nil if the turn got no verdict.
     public let verdict: Verdict?
-    /// Whether an environment's turn begins a conversation that does not continue the previous turn.
+    /// Whether this turn of the environment starts a new conversation instead of continuing the previous turn.
     public let beginsSequence: Bool
 }
 

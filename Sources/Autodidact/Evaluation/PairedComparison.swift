@@ -12,15 +12,17 @@ public struct PairedComparison: Sendable, Hashable, Codable {
     public let n: Int
     /// Mean over problems of (candidate − incumbent) mean@k, with its paired bootstrap interval.
     public let meanAtK: Estimate
-    /// Two-sided p-value of that difference: paired sign-flip permutation test.
+    /// The two-sided p-value of the difference in mean@k, from a paired sign-flip permutation test.
     public let pValue: Double
     /// The difference in greedy accuracy.
     public let greedyDifference: Double
-    /// Problems whose greedy response became correct.
+    /// The number of problems whose greedy response is correct for the candidate and wrong for the incumbent.
+    ///
+    /// In `eval`, the candidate is `--model` and the incumbent is `--compare`.
     public let won: Int
-    /// Problems whose greedy response became wrong.
+    /// The number of problems whose greedy response is wrong for the candidate and correct for the incumbent.
     public let lost: Int
-    /// Exact two-sided McNemar p-value of won against lost.
+    /// The p-value of `won` against `lost`, from an exact two-sided McNemar test.
     public let mcNemarP: Double
 
     /// A finished comparison.

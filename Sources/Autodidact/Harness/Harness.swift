@@ -11,13 +11,17 @@ public struct Harness: Sendable, Hashable, Codable {
     public var environment: String?
     /// The tools: `python`, `search:DIR`, `graph:FILE`, or the shell command of an MCP server.
     public var tools: [String]
-    /// The most model calls of an episode, after which it counts as wrong; nil for the default.
+    /// The maximum number of model calls in an episode; nil for the default.
+    ///
+    /// An episode that needs more calls counts as wrong.
     public var maximumTurns: Int?
-    /// The seconds that a program may take for one step, after which the episode is unscorable; nil for the default.
+    /// The time limit for one step of the user's program, in seconds; nil for the default.
+    ///
+    /// An episode that exceeds it is unscorable.
     public var stepSeconds: Double?
-    /// The most episodes that run at the same time; nil for the default.
+    /// The maximum number of episodes that run at the same time; nil for the default.
     public var episodesAtOnce: Int?
-    /// The working directory of the commands; nil for that of the process.
+    /// The working directory of the commands; nil for Autodidact's own working directory.
     public var folder: String?
 
     /// The default of `maximumTurns` for agents and environments.

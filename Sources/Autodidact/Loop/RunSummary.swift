@@ -38,15 +38,15 @@ public struct ExamplePair: Sendable, Hashable, Codable {
     public let prompt: String
     /// The base model's response.
     public let before: String
-    /// The verdict on it.
+    /// The verdict on `before`.
     public let verdictBefore: Verdict
-    /// The final incumbent's response.
+    /// The final model's response.
     public let after: String
-    /// The verdict on it.
+    /// The verdict on `after`.
     public let verdictAfter: Verdict
     /// All turns of the base model's episode; nil for a single response.
     public private(set) var turnsBefore: [TurnText]?
-    /// All turns of the final incumbent's episode; nil for a single response.
+    /// All turns of the final model's episode; nil for a single response.
     public private(set) var turnsAfter: [TurnText]?
 
     /// A pair.

@@ -95,9 +95,9 @@ extension Calibration {
     public struct Errors: Sendable, Hashable, Codable {
         /// The expected calibration error of the raw confidences, 0…1.
         public let raw: Double
-        /// The same error after calibrating, always with a calibration that was fitted to other answers.
+        /// The expected calibration error after calibrating, estimated by two-fold cross-validation.
         public let calibrated: Double
-        /// How many answers were judged.
+        /// The number of answers that were judged.
         public let answers: Int
     }
 

@@ -5,13 +5,13 @@ import TaskLibrary
 ///
 /// A wrong response is the answer of another row. The judge is prompted as in a run; if some rows have no answer, it is shown none.
 public struct JudgeRanking: Sendable, Encodable {
-    /// The rows for which it judged both a right and a wrong response.
+    /// The number of rows for which the judge rated both a right and a wrong response; the wrong one is another row's answer.
     public let pairs: Int
     /// The share of pairs in which the right response scores higher; ties count half, so ½ is chance.
     public let rightFirst: Estimate
-    /// The share of the right responses that it accepts.
+    /// The share of the right responses that the judge accepts.
     public let acceptedRight: Double
-    /// The share of the wrong responses that it accepts.
+    /// The share of the wrong responses that the judge accepts.
     public let acceptedWrong: Double
 
     /// The most rows that are ranked: those whose answers `check` sends to the judge anyway.

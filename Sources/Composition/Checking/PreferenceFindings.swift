@@ -5,7 +5,7 @@ package import TaskLibrary
 public struct PreferenceFindings: Sendable, Encodable {
     /// The path of the file.
     public let path: String
-    /// Its SHA-256.
+    /// The SHA-256 of the file.
     public let contentHash: String
     /// The number of preferences in each split.
     public let preferences: [String: Int]
@@ -13,9 +13,9 @@ public struct PreferenceFindings: Sendable, Encodable {
     public let pairs: Int
     /// The number of duplicate or unusable rows that are skipped.
     public let leftOut: Int
-    /// Rows for which a run would refuse the file; `line` counts rows in formats without lines.
+    /// Faulty rows that would make a run refuse the file; `line` is a row number if the file's format has no lines.
     public let faults: [TaskExamination.Fault]
-    /// The reason for which a run would refuse the file; nil if it would accept it.
+    /// The reason why a run would refuse the file; nil if a run would accept it.
     public let refusal: String?
     package let unit: RowUnit
 

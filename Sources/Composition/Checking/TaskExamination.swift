@@ -8,89 +8,93 @@ import Texts
 public struct TaskExamination: Sendable, Encodable {
     /// The path of the file.
     public let file: String
-    /// The unit of all `line` numbers: lines, or rows in formats without lines.
+    /// What the line numbers in this result count: lines, or rows if the file's format has no lines.
     public let unit: RowUnit
     /// The SHA-256 of the file.
     public let contentHash: String
     /// The verifier's name.
     public let verifier: String
-    /// The number of rows without a fault, counting each prompt once.
+    /// The number of usable rows; rows with the same prompt count once.
     public let problems: Int
     /// The number of problems in each split.
     public let splits: [String: Int]
-    /// The job that `improve` would find in the file, or its reason to refuse it, in one sentence.
+    /// One sentence that describes the job that `improve` would recognise in the file, or says why `improve` would refuse the file.
     public let job: String
-    /// The smallest gain, as a share, that the held-out problems usually detect; nil if there are none.
+    /// An estimate of the smallest gain in accuracy that the held-out problems can detect with 80 % power; nil if there are none.
     public let smallestGain: Double?
-    /// The levels of the rows.
+    /// The difficulty levels of the rows.
     public let levels: [TaskLevel]
-    /// The number of known solutions that the verifier was tried on: answers, or solutions beside tests.
+    /// The number of the file's own answers that were sent to the verifier as responses; for rows with tests, their solutions are sent.
     public let checkedAnswers: Int
-    /// The number that it accepts; the others are faults of their rows or of the verifier.
+    /// The number of those answers that the verifier accepted; a rejection points to a fault in the row or in the verifier.
     public let acceptedAnswers: Int
-    /// The lines of the solutions that it rejects.
+    /// The line numbers of the answers that the verifier did not accept.
     public let refusedAnswers: [Int]
-    /// The number of rows without a solution that accept a response generated from their pattern or schema.
+    /// The number of rows without a solution for which the verifier accepted a response generated from the row's pattern or schema.
     public let acceptedExamples: Int
-    /// The first such response.
+    /// The first of those generated responses.
     public let acceptedExample: String?
-    /// Lines whose answers verifier `math` cannot parse and compares as text; nil for other verifiers.
+    /// The line numbers of the answers that the verifier `math` cannot parse, and so compares as text; nil for other verifiers.
     public let answersComparedAsText: [Int]?
-    /// The distinct answers with their counts, if there are few.
+    /// The distinct answers with their counts; nil unless there are 2 to 20 of them, and over four rows for each on average.
     public let answers: [AnswerCount]?
-    /// The number of rows of each rare label of a recognised job; nil if none is rare.
+    /// The number of rows for each rare label or entity type; nil if none is rare.
+    ///
+    /// A label is rare if it has fewer than 10 rows, and at most a fifth as many as the most frequent label.
     public let rareLabels: [String: Int]?
-    /// Answers that are not plain numbers, with the number that verifier `number` reads; nil for other verifiers.
+    /// The answers that are not plain numbers, each with the number that the verifier `number` finds in it; nil for other verifiers.
     public let readNumbers: [ReadNumber]?
-    /// A note on how numeric answers were mapped to choices, if that is ambiguous.
+    /// A warning that numeric answers were read as positions of choices counted from 0, although they might count from 1.
     public let placesNote: String?
-    /// Whether answers are letters of choices that no prompt shows.
+    /// Whether the answers are letters of choices, although the prompts list no choices; only the first 100 prompts are checked.
     public let hidesChoices: Bool
-    /// The code page that was guessed; nil if the file is in Unicode.
+    /// The character encoding that was guessed for the file; nil if the file is in a Unicode encoding.
     public let guessedEncoding: String?
-    /// Some words as they were decoded with it.
+    /// A few words of the file, decoded with `guessedEncoding`, by which to check the guess.
     public let guessedText: String?
     /// Rows that are skipped as duplicates.
     public let repetitions: [Repetition]
-    /// Unusable rows that are skipped because they are few.
+    /// Unusable rows that a run skips; they are so few that it does not refuse the file.
     public let omissions: [Fault]
-    /// The model whose majority vote labelled the file; nil if the answers are not known to be votes.
+    /// The model whose majority votes are the file's answers; nil if the answers are not known to come from a vote.
     public let votedBy: String?
     /// Near-duplicates of earlier problems.
     public let likenesses: [Likeness]
     /// Notes on how the rows were read, such as fields that the model does not get.
     public let remarks: [String]
-    /// Rows for which a run would refuse the file.
+    /// Faulty rows that would make a run refuse the file.
     public let faults: [Fault]
     /// The longest prompt; nil if no row is usable.
     public let longestPrompt: LongestPrompt?
-    /// The first problem as a model gets it; nil if no row is usable.
+    /// The first problem, as the model would see it; nil if no row is usable.
     public let firstProblem: FirstProblem?
     /// The lengths of the prompts.
     public let promptLengths: LengthDistribution?
     /// The lengths of the known solutions and answers; nil if there are none.
     public let solutionLengths: LengthDistribution?
-    /// The lines of solutions that exceed `responseTokens`; empty without a model.
+    /// The line numbers of the solutions that are longer than `responseTokens`; empty if no model counted tokens.
     public let solutionsBeyondRoom: [Int]
     /// The model whose tokenizer counted the tokens.
     public let model: String?
-    /// Its context length.
+    /// That model's context length, in tokens.
     public let contextLength: Int?
-    /// The most tokens of a response.
+    /// The maximum number of tokens in a response.
     public let responseTokens: Int
-    /// The tokens that the longest prompt leaves for a response; nil without a model.
+    /// The number of tokens that remain in the context for a response after the longest prompt; nil without a model.
     public let responseTokensLeft: Int?
-    /// All reasons for which a run would refuse the file; nil if it would accept it.
+    /// All reasons why a run would refuse the file; nil if a run would accept it.
     public let refusal: String?
-    /// A warning that the model was not pretrained on such problems.
+    /// A warning that the model was pretrained only on certain built-in tasks, and not on problems like these.
     public let note: String?
     /// The model's accuracy on held-out problems; nil if it was not requested, or a run would refuse the file.
     public private(set) var accuracy: EvalResultJSON?
-    /// The key of the measure in `accuracy.jobMeasures` by which the job is judged; nil if that is accuracy, or no model was measured.
+    /// The key of the job's primary measure in `accuracy.jobMeasures`; nil if the job is judged by accuracy, or no model was evaluated.
     public private(set) var primaryMeasure: String?
-    /// A remedy if the model solved nothing.
+    /// Advice on what to do if the model solved no problem; otherwise nil.
     public private(set) var advice: String?
-    /// The judge's ranking accuracy; nil if no model judges, a run would refuse the file, or the rows have no answers.
+    /// How well the judge model ranks right answers above wrong ones.
+    ///
+    /// Nil if the verifier is not a judge model, if a run would refuse the file, or if the rows have no answers.
     public private(set) var ranking: JudgeRanking?
 
     /// The most distinct answers that are listed; among so few classes, a misspelt one stands out.
@@ -100,43 +104,43 @@ public struct TaskExamination: Sendable, Encodable {
 
     /// A duplicate row.
     public struct Repetition: Sendable, Encodable {
-        /// Its line.
+        /// The line number of the duplicate.
         public let line: Int
-        /// The line that it repeats.
+        /// The line number of the earlier row that it duplicates.
         public let earlier: Int
     }
 
     /// An unusable row.
     public struct Fault: Sendable, Encodable {
-        /// Its line.
+        /// The row's line number.
         public let line: Int
-        /// The reason.
+        /// The reason why the row is unusable.
         public let message: String
     }
 
-    /// A problem with its reference.
+    /// A problem with its reference answer.
     public struct FirstProblem: Sendable, Encodable {
-        /// Its line.
+        /// The row's line number.
         public let line: Int
-        /// Its prompt.
+        /// The prompt.
         public let prompt: String
-        /// Its answer, or the tests, pattern or schema that the verifier uses.
+        /// The reference answer, or the tests, pattern or schema that the verifier uses.
         public let answer: String
         /// All accepted answers, if there are several.
         public let alternatives: [String]?
-        /// The roles of its messages; nil for a single user message.
+        /// The role of each message in the prompt; nil if the prompt is a single user message.
         public let roles: [String]?
     }
 
-    /// The place and size of a prompt.
+    /// The location and length of the longest prompt.
     public struct LongestPrompt: Sendable, Encodable {
-        /// Its line.
+        /// The row's line number.
         public let line: Int
-        /// Its position among all rows.
+        /// The row's position among all rows.
         public let row: Int
-        /// Its length in UTF-8.
+        /// The prompt's length in UTF-8 bytes.
         public let bytes: Int
-        /// Its length in the model's conversation format; nil without a model.
+        /// The prompt's length in tokens, in the model's chat format; nil without a model.
         public let tokens: Int?
     }
 

@@ -3,47 +3,49 @@ public import Reports
 import TaskLibrary
 public import Tensors
 
-/// The accuracy of a test-time strategy, beside plain sampling of the same model with as many tokens.
+/// The accuracy of a solver (a test-time strategy), compared with plain sampling from the same model with as many tokens.
 public struct EffortOutcome: Sendable, Encodable {
     /// The model's name.
     public let model: String
-    /// The task's slug.
+    /// The task's name.
     public let task: String
-    /// The effort that was measured; for a named solver, the lowest effort that makes as many attempts, or else `high`.
+    /// The level of `--effort` that was measured.
+    ///
+    /// With `--solver`, it is the lowest level that makes at least as many attempts as the solver, or `high` if no level does.
     public let effort: Effort
-    /// The named solver that was measured; nil for an effort.
+    /// The solver that `--solver` named; nil with `--effort`.
     public private(set) var named: Named?
     /// The description of the solver.
     public let solver: String
-    /// The held-out problems on which the solver was judged.
+    /// The number of held-out problems on which the solver was judged.
     public let n: Int
-    /// The share of them that it solved.
+    /// The share of those problems that the solver got right.
     public let accuracy: Estimate
-    /// The mean number of tokens for a question.
+    /// The mean number of tokens that the solver spent on a problem.
     public let tokens: Double
-    /// One plain response: the mean over all that were sampled.
+    /// The baseline of one sampled response, with its accuracy averaged over all samples.
     public let sample: Rival
-    /// The majority vote of as many plain responses as fit into the same tokens.
+    /// The baseline of a majority vote over as many sampled responses as fit into the solver's number of tokens.
     public let vote: Rival
-    /// The greedy response; nil if the model cannot decode greedily.
+    /// The baseline of one greedy response; nil if the model cannot decode greedily.
     public let greedy: Rival?
-    /// The majority vote of the very samples among which the solver chose; nil if it does more than choose.
+    /// The baseline of a majority vote over the solver's own samples; nil unless the solver only chooses among samples.
     public let majority: Rival?
-    /// Whether any of those samples is right (pass@n); nil in the same case.
+    /// The upper bound that counts a problem as solved if any of the solver's samples is right (pass@n); nil if `majority` is nil.
     public let ceiling: Rival?
-    /// The calibration errors of the solver's confidence; nil if it states none.
+    /// The calibration errors of the solver's confidence; nil if the solver reports no confidence.
     public let calibration: Calibration.Errors?
-    /// The problems that were skipped because the token budget ran out or an endpoint failed; nil if there are none.
+    /// The number of problems that were skipped because the token budget ran out or an endpoint failed; nil if there are none.
     public let leftOut: Int?
-    /// The model whose majority vote labelled the file; nil if the answers are not known to be votes.
+    /// The model whose majority votes are the file's answers; nil if the answers are not known to come from a vote.
     public let votedBy: String?
     /// The precision at which the model computed; nil for a remote model.
     public let precision: Precision?
-    /// The arithmetic of its matrix products; nil for a remote model.
+    /// The number format of the model's matrix products; nil for a remote model.
     public let arithmetic: Arithmetic?
-    /// The measures of a recognised job on the solver's responses, such as chrF; nil if it has none.
+    /// The measures for this kind of job, such as chrF, computed on the solver's responses; nil if the job has none.
     public let jobMeasures: [MeasuredValue]?
-    /// The key of the measure by which the job is judged; nil if that is accuracy.
+    /// The key of the job's primary measure in `jobMeasures`; nil if the job is judged by accuracy.
     public let primaryMeasure: String?
     /// The problems that were requested, including the skipped ones.
     let problems: Int
@@ -57,31 +59,33 @@ public struct EffortOutcome: Sendable, Encodable {
     /// All baselines that were measured, in the order in which they are printed.
     public var rivals: [Rival] { [majority, vote, sample, greedy, ceiling].compactMap(\.self) }
 
-    /// A solver of the catalogue, with the settings at which it answered.
+    /// The solver that `--solver` named, with its settings.
     public struct Named: Sendable, Encodable {
-        /// The name after `--solver`.
+        /// The solver's name, as given to `--solver`.
         public let slug: String
-        /// The value of each key.
+        /// The value of each of the solver's settings, by key.
         public let settings: [String: String]
-        /// The tokens that were sampled or scored before the first question, which `tokens` leaves out.
+        /// The number of tokens that the solver sampled or scored before the first problem; they are not included in `tokens`.
         public let preparationTokens: Int
     }
 
-    /// A baseline on the same problems.
+    /// A baseline that was evaluated on the same problems as the solver.
     public struct Rival: Sendable, Encodable {
         /// The baseline's name.
         public let name: String
-        /// The problems on which it was judged.
+        /// The number of problems on which the baseline was judged.
         public let n: Int
-        /// The share of them that it solved.
+        /// The share of those problems that the baseline got right.
         public let accuracy: Estimate
-        /// The mean number of tokens for a question.
+        /// The mean number of tokens that the baseline spent on a problem.
         public let tokens: Double
         /// The solver's accuracy minus the baseline's, on the problems on which both were judged.
         public let difference: RunResultJSON.Difference
         /// The p-value of that difference.
         public let pValue: Double
-        /// The job's measures on one response to each problem, with the solver's lead; nil if it has none, and for pass@n.
+        /// The job's measures, such as chrF, on one response of the baseline to each problem; nil if the job has none, and for pass@n.
+        ///
+        /// Each measure's `difference` is the solver's value minus the baseline's.
         public let jobMeasures: [MeasuredValue]?
 
         init(_ way: SolverMeasurement.Way, behind measurement: SolverMeasurement, jobMeasures: [MeasuredValue]?) throws(ComparisonError) {

@@ -3,13 +3,15 @@ import Reports
 public import Systems
 import Texts
 
-/// The comparison of two models, with the words of the prompts that count more or less for the first.
+/// A comparison of two models, with the prompt words to which one model is more sensitive than the other.
 ///
 /// It encodes as `autodidact eval --compare BASE --explain --json` prints it.
 public struct ExplainedOutcome: Sendable, Encodable {
     /// The accuracy of both models.
     public let accuracy: EvalOutcome
-    /// The importance of words and parts of the prompts: `before` to the compared model, `after` to the first, and its `change`.
+    /// The importance of each frequent word and each part of the prompts, as its share of the prompt's gradient attribution.
+    ///
+    /// Each has three figures: `before` for the model of `--compare`, `after` for `--model`, and the `change` between them.
     public let explanation: AnalysisReport
 
     private enum CodingKeys: CodingKey { case explanation }

@@ -1,7 +1,7 @@
 public import Autodidact
 import Systems
 
-/// The effects of changes to the prompt on a model's accuracy and answers.
+/// The effects of changes to the prompt on a model's accuracy and answers; each change is a level of a factor in the file of `--vary`.
 ///
 /// It encodes as `autodidact eval --vary FILE --json` prints it.
 public struct FactorOutcome: Sendable, Encodable {
@@ -10,50 +10,52 @@ public struct FactorOutcome: Sendable, Encodable {
 
     /// The model's name.
     public let model: String
-    /// The task's slug.
+    /// The task's name.
     public let task: String
-    /// The held-out problems that were asked at all levels.
+    /// The number of held-out problems that were asked at every level.
     public let n: Int
-    /// The samples of each problem at each level.
+    /// The number of responses that were sampled for each problem at each level.
     public let k: Int
-    /// The sampled tokens.
+    /// The total number of sampled tokens.
     public let tokens: Int
-    /// One effect for each level that is no control, in the order of the file.
+    /// The effect of each level other than the controls, in the order of the file.
     public let effects: [Effect]
-    /// The problems that were skipped because the token budget ran out or an endpoint failed; nil if there are none.
+    /// The number of problems that were skipped because the token budget ran out or an endpoint failed; nil if there are none.
     public let leftOut: Int?
     /// Remarks on the result, one sentence each.
     public let notes: [String]
 
-    /// The comparison of a level with its control.
+    /// The comparison of one level of a factor (a variant of the prompt) with that factor's control.
     public struct Effect: Sendable, Encodable {
         /// The factor's name.
         public let factor: String
         /// The level's name.
         public let level: String
-        /// `control` if the factor has such a level, else `unchanged`.
+        /// What the level is compared with: `control` if the factor has a level of that name, or else `unchanged`, the original prompt.
         public let control: String
-        /// The problems whose responses all have a verdict on both sides.
+        /// The number of problems for which every response got a verdict, both at this level and in the control.
         public let n: Int
-        /// The share of right responses at this level, against that of the control.
+        /// The test of the accuracy at this level against the accuracy of the control.
         public let accuracy: Test
-        /// The share of answers that differ between level and control, against the share that differs between samples of one prompt.
+        /// The test of whether this level changes the model's answers.
+        ///
+        /// It compares how often answers differ between level and control with how often two samples for the same prompt differ.
         public let changed: Test
     }
 
     /// A paired test of a share against its baseline.
     public struct Test: Sendable, Encodable {
-        /// The share, 0…1.
+        /// The measured share, 0…1.
         public let value: Double
-        /// The share that is expected without an effect.
+        /// The share that would be expected if the level had no effect.
         public let baseline: Double
-        /// Their difference, with its 95 % bootstrap interval over problems, which is not corrected.
+        /// `value` minus `baseline`, with a 95 % bootstrap interval over problems that is not corrected for multiple comparisons.
         public let difference: Estimate
-        /// The p-value of the sign-flip test.
+        /// The p-value of `difference`, from a sign-flip permutation test.
         public let pValue: Double
-        /// The p-value after Holm's correction over all tests of the outcome.
+        /// `pValue` after Holm's correction for all tests in the result.
         public let adjustedP: Double
-        /// Whether `adjustedP` is at most `errorRate`.
+        /// Whether `adjustedP` is at most 0.05.
         public let isSignificant: Bool
 
         fileprivate init(_ value: Double, difference_P: [Double], p: FactorContrast.PValue) {

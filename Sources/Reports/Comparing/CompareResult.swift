@@ -1,7 +1,7 @@
 public import Autodidact
 import Foundation
 
-/// The outcome of `compare`: the accuracy of each contestant and of the base on the same rows, and the tests of all pairs.
+/// The result of `compare`: the scores of the base model and of each contestant (a recipe or solver), with a test of each pair.
 public struct CompareResult: Sendable, Hashable, Codable {
     /// The way in which a contestant spends its tokens.
     public enum Kind: String, Sendable, Hashable, Codable {
@@ -13,50 +13,56 @@ public struct CompareResult: Sendable, Hashable, Codable {
         case solver
     }
 
-    /// The result of a contestant or of the base.
+    /// The result of one contestant, or of the base model.
     public struct Standing: Sendable, Hashable, Codable {
         /// The contestant as the user named it, or `base model`.
         public let name: String
-        /// Whether it is the base, a recipe or a solver.
+        /// Whether this entry is the base model, a recipe or a solver.
         public let kind: Kind
-        /// The share of right answers, with Wilson's 95 % interval.
+        /// The share of right answers, with its 95 % Wilson interval.
         public let accuracy: Estimate
-        /// Its accuracy minus the base's, with a paired 95 % interval that is not corrected for the number of tests; nil for the base.
+        /// `accuracy` minus the base model's accuracy; nil for the base model.
+        ///
+        /// Its paired 95 % interval is not corrected for multiple comparisons.
         public let gain: Estimate?
-        /// The job's primary measure, such as chrF, with its difference to the base's; nil if accuracy ranks the standings.
+        /// The job's primary measure, such as chrF, with the lead over the base model; nil if the entries are ranked by accuracy.
         public let measure: MeasuredValue?
-        /// The tokens that it spent of the budget.
+        /// The number of tokens that the contestant spent from its budget.
         public let tokens: Int
-        /// The mean tokens of an answer, which each later question costs again.
+        /// The mean number of tokens spent on one answer, which is also the cost of each future question.
         public let tokensPerAnswer: Double
-        /// The optimiser steps between the base and a recipe's tested policy; nil for others.
+        /// The number of optimiser steps that led from the base model to the tested model; nil unless a recipe trained weights.
         public let optimizerSteps: Int?
-        /// Wall seconds, its test included.
+        /// The wall-clock time, including the test.
         public let seconds: Double
-        /// Whether the time limit ended it before its tokens were spent.
+        /// Whether the time limit stopped the contestant before it had spent its token budget.
         public let isCutShort: Bool
-        /// The settings that were given or chosen; the sizes are those of a recipe's largest generation, and a solver's mean attempts.
+        /// The contestant's settings, whether the user gave them or `compare` chose them.
+        ///
+        /// A recipe's sizes are those of its largest generation. A solver's number of attempts is the mean over the test rows.
         public let settings: [String]
-        /// The command that uses it with these settings; nil for the base.
+        /// A command that runs the contestant with these settings; nil for the base model.
         public let command: String?
-        /// Whether its answer to each test row was right.
+        /// For each test row, whether the answer was right.
         public let verdicts: [Bool]
 
         /// The figure by which it ranks.
         var score: Estimate { measure?.value ?? accuracy }
     }
 
-    /// The paired test of two standings.
+    /// A paired significance test between two entries of `standings`.
     public struct Pair: Sendable, Hashable, Codable {
-        /// The one that ranks higher.
+        /// The name of the entry that ranks higher.
         public let first: String
-        /// The other one.
+        /// The name of the entry that ranks lower.
         public let second: String
-        /// The first's lead in the figure that ranks, with a paired 95 % interval that is not corrected for the number of tests.
+        /// The lead of `first` over `second` in the job's primary measure, or in accuracy if the entries are ranked by that.
+        ///
+        /// Its paired 95 % interval is not corrected for multiple comparisons.
         public let difference: Estimate
-        /// The exact two-sided McNemar p-value; for another measure than accuracy, that of a paired randomisation test.
+        /// The p-value of `difference`, from an exact two-sided McNemar test for accuracy, or else a paired randomisation test.
         public let pValue: Double
-        /// The p-value after Holm's correction for all pairs.
+        /// `pValue` after Holm's correction for the number of pairs.
         public let adjustedPValue: Double
 
         /// Whether the first beats the second after the correction, at the 5 % level.
@@ -73,41 +79,41 @@ public struct CompareResult: Sendable, Hashable, Codable {
         package init(name: String, reason: String) { (self.name, self.reason) = (name, reason) }
     }
 
-    /// The base and the contestants that finished, the best first; the base comes before its equals.
+    /// The results of the base model and of the contestants that finished, the best first; in a tie the base model comes first.
     public let standings: [Standing]
-    /// All pairs of standings.
+    /// The significance test for each pair of entries in `standings`.
     public let pairs: [Pair]
-    /// The contestants that failed, which are in no pair.
+    /// The contestants that ended in an error; they are not in `standings` or `pairs`.
     public let failures: [Failure]
-    /// The best standing, and all that it does not beat after the correction.
+    /// The names of the best entry in `standings` and of all entries that are not significantly worse, after Holm's correction.
     public let leaders: [String]
-    /// The contestant that beats the base and all others after the correction; nil if none does.
+    /// The contestant that is significantly better than the base model and all others, after Holm's correction; nil if there is none.
     public let winner: String?
-    /// The lead that these rows would show with a chance of about 80 % after the correction, at most 1.
+    /// The smallest lead that this many test rows would detect with about 80 % power, after Holm's correction; at most 1.
     public let detectableDifference: Double
-    /// The test rows on which all were judged.
+    /// The number of test rows on which the base model and all contestants were judged.
     public let n: Int
-    /// The test rows that are left out because a verdict on them is missing.
+    /// The number of test rows that were left out because the base model or a contestant got no verdict on them.
     public let unjudged: Int
-    /// The budget of each contestant.
+    /// The token budget of each contestant.
     public let tokens: Int
-    /// The model as it was named or chosen.
+    /// The base model, as the user named it or as it was chosen by default.
     public var model = ""
-    /// The task as it was named.
+    /// The task, as the user named it.
     public var task = ""
     /// The system message before each row; nil if there is none.
     public var instruction: String?
-    /// The seed of all training.
+    /// The random seed of all training.
     public var seed: UInt64 = 1
     /// The precision, `exact` or `fastest`; nil for a remote model.
     public var precision: String?
-    /// All time spent, without the download of a model.
+    /// The total time spent, not counting model downloads.
     public var seconds = 0.0
-    /// The time limit; nil if tokens took its place.
+    /// The time limit; nil if the user gave a token budget instead.
     public var timeLimit: Double?
     /// The path of the plot.
     public var plot = ""
-    /// The command that repeats the comparison without a clock.
+    /// A command that repeats the comparison with the same token budget and test rows, and no time limit.
     public var command = ""
 
     /// The chance of any false finding among all pairs, and the power for which `detectableDifference` is stated.

@@ -2,19 +2,19 @@ package import Autodidact
 import Texts
 
 extension ImprovementResult {
-    /// The notes that an improvement ended with.
+    /// The final notes of an improvement: the examples, instructions and rules that are added to prompts.
     public struct Notes: Sendable, Hashable, Codable {
         /// The number of notes of each kind, in words.
         public let summary: String
-        /// The file that holds all of them.
+        /// The path of the file that holds all notes.
         public package(set) var file: String
-        /// The system message with the notes that every prompt gets.
+        /// The system message, which holds the notes that are added to every prompt.
         public let systemMessage: String
-        /// The most examples in one prompt.
+        /// The maximum number of examples in one prompt.
         public let examplesShown: Int
-        /// The most tokens that the notes add to a prompt.
+        /// The maximum number of tokens that the notes add to a prompt.
         public let tokenLimit: Int
-        /// Whether weights were then trained with these notes as their instruction.
+        /// Whether the model's weights were afterwards trained with these notes in the prompt.
         public let isTrainedWith: Bool
 
         package init(_ notebook: Notebook, file: String, isTrainedWith: Bool) {
@@ -32,15 +32,15 @@ extension ImprovementResult {
         }
     }
 
-    /// The budget of an improvement by notes, and its use.
+    /// The limits and the use of model calls and tokens, for an improvement that only writes notes.
     public struct Budget: Sendable, Hashable, Codable {
-        /// The most calls; nil for no limit.
+        /// The maximum number of calls; nil for no limit.
         public let callLimit: Int?
-        /// The most tokens; nil for no limit.
+        /// The maximum number of tokens; nil for no limit.
         public let tokenLimit: Int?
-        /// The calls to the model and the teacher; those that were open during a kill are included.
+        /// The number of calls to the model and the teacher, including calls that were in flight when the process was killed.
         public let calls: Int
-        /// The tokens of their prompts and responses; a call without a known cost counts with the most that it can have cost.
+        /// The number of prompt and response tokens in those calls; a call of unknown size counts with its largest possible size.
         public let tokens: Int
         /// Whether the model is behind an API.
         public let isAtEndpoint: Bool

@@ -2,10 +2,11 @@ import Autodidact
 import Systems
 
 extension ImprovementResult {
-    /// The gain from self-teaching.
+    /// The baseline for measuring the gain from self-teaching, in which a model trains on its own answers.
     public struct SelfTeaching: Sendable, Hashable, Codable {
-        /// The winner as it was before self-teaching, on the same test rows as `after`; nil if it has not taught itself, or if no stage
-        /// had learned the given answers alone.
+        /// The score of the winning model before self-teaching, on the same test rows as `after`.
+        ///
+        /// Nil if the winner did no self-teaching, or if no stage trained on the file's answers alone.
         public let givenAlone: Score?
 
         package init(givenAlone: Score?) { self.givenAlone = givenAlone }

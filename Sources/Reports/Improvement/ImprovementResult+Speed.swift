@@ -1,15 +1,15 @@
 import Autodidact
 
 extension ImprovementResult {
-    /// The outcome of `--prefer speed`: the quality that was given up, and the work that was saved.
+    /// The outcome of `--prefer speed`: the chosen predictor beside the most accurate one.
     public struct Tradeoff: Sendable, Hashable, Codable {
-        /// The predictor that answers.
+        /// The predictor that was chosen, and that gives the answers.
         public let chosen: RatedPredictor
-        /// The best predictor of the search; it is the chosen one if no quicker one was within the noise.
+        /// The predictor with the best held-out score; it equals `chosen` if no faster predictor scored close enough to it.
         public let best: RatedPredictor
-        /// The best of the quicker predictors, if all of them were refused.
+        /// The best of the faster predictors; nil unless all of them scored too low to be chosen.
         public let closest: RatedPredictor?
-        /// The held-out rows on which they were compared.
+        /// The number of held-out rows on which the predictors were compared.
         public let n: Int
 
         package init(chosen: RatedPredictor, best: RatedPredictor, closest: RatedPredictor? = nil, n: Int) {
@@ -35,15 +35,15 @@ extension ImprovementResult {
         }
     }
 
-    /// A predictor's quality and work on the held-out rows.
+    /// A predictor's score and computational cost on the held-out rows.
     public struct RatedPredictor: Sendable, Hashable, Codable {
         /// The model, such as `blend of 2 models`.
         public let name: String
-        /// Its primary measure, or its accuracy.
+        /// The predictor's held-out score: the job's primary measure, or accuracy if the job has none.
         public let value: Double
-        /// That value for people.
+        /// `value`, formatted for display.
         public let text: String
-        /// The mean number of multiplications by weights in an answer.
+        /// The mean number of multiplications by model weights that one answer takes.
         public let multiplications: Int
 
         package init(name: String, value: Double, text: String, multiplications: Int) {

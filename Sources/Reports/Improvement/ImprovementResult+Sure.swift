@@ -2,17 +2,21 @@ package import Autodidact
 import Texts
 
 extension ImprovementResult {
-    /// The outcome of `--sure`: a threshold above which answers are right at least so often, with 95 % confidence.
+    /// The outcome of `--sure`, which seeks a confidence threshold above which answers reach a requested accuracy.
     public struct Sure: Sendable, Hashable, Codable {
-        /// The share of the sure answers that was asked to be right.
+        /// The requested accuracy of the answers that are marked as sure.
         public let accuracy: Double
-        /// Whether a threshold was certified; if not, no answer is sure.
+        /// Whether the test showed, with 95 % confidence, that a threshold reaches `accuracy`; if not, no answer is marked as sure.
         public let isCertified: Bool
-        /// The test rows that pass the threshold; without one, the most confident rows, which came closest.
+        /// The counts for the test rows that pass the threshold.
+        ///
+        /// If no threshold was certified, they are the counts for the most confident rows, which came closest to `accuracy`.
         public let passed: Tally
-        /// All test rows that were answered.
+        /// The total number of test rows that were answered.
         public let n: Int
-        /// The further test rows that would probably certify a threshold; nil if one is certified, or if the errors are the cause.
+        /// The estimated number of additional test rows needed to certify a threshold.
+        ///
+        /// Nil if a threshold was certified, or if the model makes too many errors for more rows to help.
         public let rowsLacking: Int?
 
         package init(_ outcome: LearnThenTest.Outcome, accuracy: Double, n: Int) {

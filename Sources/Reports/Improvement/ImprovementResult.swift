@@ -1,20 +1,20 @@
 public import Autodidact
 
-/// The outcome of `improve`: the accuracy of the answers that its user will get, beside the base and cheap baselines, and their errors.
+/// The result of `improve`: the test scores of the improved model, the starting model and simple baselines, and an analysis of errors.
 public struct ImprovementResult: Sendable, Hashable, Codable {
-    /// The share of some test rows that were answered right.
+    /// The accuracy of a model or baseline on test rows.
     public struct Score: Sendable, Hashable, Codable {
         /// The model or baseline that answered, such as `base model` or `linear model on words`.
         public let name: String
-        /// The rows that were judged.
+        /// The number of rows that were judged.
         public let n: Int
-        /// The share that was right, with Wilson's 95 % interval.
+        /// The share of right answers, with its 95 % Wilson interval.
         public let accuracy: Estimate
-        /// The improved model's accuracy minus this one's on the same rows, with its paired 95 % interval; nil for the improved model.
+        /// The improved model's accuracy minus `accuracy` on the same rows, with a paired 95 % interval; nil for the improved model.
         public let difference: Estimate?
-        /// The exact two-sided McNemar p-value of that difference.
+        /// The p-value of `difference`, from an exact two-sided McNemar test.
         public let pValue: Double?
-        /// The measures of the job's field; nil if it has only accuracy.
+        /// Further measures for this kind of job, such as chrF or F1; nil if the job has only accuracy.
         public package(set) var measures: [MeasuredValue]?
 
         /// The score of some verdicts; `improved` holds the improved model's on the same rows, or on more that begin with them.
@@ -28,44 +28,44 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         }
     }
 
-    /// One stage: a run of one generation under the gate.
+    /// One stage of an improvement: a run of one generation, whose result the gate keeps or rejects on held-out rows.
     public struct Stage: Sendable, Hashable, Codable {
-        /// The recipe's slug.
+        /// The name of the recipe (the training method).
         public let recipe: String
         /// The source of the stage's training data, such as `given answers`.
         public let source: String
-        /// The stage's run in the store.
+        /// The id of the stage's run in the store.
         public let runID: String
         /// Whether the gate kept the stage's weights.
         public let isPromoted: Bool
-        /// The gate's sentence.
+        /// The gate's explanation of its decision.
         public let reason: String
-        /// The held-out rows that the gate read.
+        /// The number of held-out rows that the gate evaluated.
         public let n: Int
-        /// Greedy accuracy on those before the stage.
+        /// The greedy accuracy on those rows before the stage.
         public let before: Double
-        /// Greedy accuracy of the stage's candidate on those.
+        /// The greedy accuracy on those rows after the stage, whether or not the gate kept the result.
         public let after: Double
-        /// Wall seconds, evaluation included.
+        /// The wall-clock time of the stage, including evaluation.
         public let seconds: Double
-        /// The command that repeats the stage bit for bit, if the commands of the earlier stages ran before it.
+        /// A command that reproduces the stage bit for bit, provided that the commands of the earlier stages were run first.
         public let command: String
-        /// For a stage of notes, whether a candidate won the race on training rows and met the gate; nil for a stage of training.
+        /// Whether the search on training rows found new notes to submit to the gate; nil for a stage that trains weights.
         public package(set) var hasFinalist: Bool?
-        /// For a stage of notes, whether the budget ended its search.
+        /// Whether the search for notes stopped early because the budget ran out; nil for a stage that trains weights.
         public package(set) var isCut: Bool?
-        /// The primary measure before and after the stage, for people; nil if the gate compared accuracy.
+        /// The job's primary measure before and after the stage, formatted for display; nil if the gate compared accuracy.
         public package(set) var measureText: String?
-        /// The same as numbers; nil in results that were stored without them.
+        /// The two values of `measureText` as numbers; nil without `measureText`, and in older results that did not store them.
         package var measured: Measured?
-        /// The rows for which the stage found a response and kept it for export; nil if there are none.
+        /// The number of rows without a response for which the stage found one, which `export --problems` writes; nil if there are none.
         public package(set) var foundResponses: Int?
 
-        /// A measure's values before and after a stage.
+        /// The values of the job's primary measure before and after a stage.
         package struct Measured: Sendable, Hashable, Codable {
-            /// The value of the model that the stage began with.
+            /// The value for the model that the stage began with.
             package let before: Double
-            /// The value of the stage's candidate.
+            /// The value for the model that the stage produced.
             let after: Double
 
             package init(before: Double, after: Double) {
@@ -97,19 +97,19 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public struct Trial: Sendable, Hashable, Codable {
         /// The model, such as `fine-tuned encoder` or `language model`.
         public let name: String
-        /// Its primary measure, or its accuracy.
+        /// The model's held-out score: the job's primary measure, or accuracy if the job has none.
         public let value: Double
-        /// That value for people.
+        /// `value`, formatted for display.
         public let text: String
-        /// The held-out rows that it answered.
+        /// The number of held-out rows that the model answered.
         public let n: Int
-        /// The seconds that it took.
+        /// The time spent on this model.
         public let seconds: Double
-        /// The optimiser steps of a fine-tuned encoder; nil for other models.
+        /// The number of optimiser steps of a fine-tuned encoder; nil for other models.
         public let steps: Int?
-        /// The round of self-teaching, 0 for the model that it began with; nil for other trials.
+        /// The number of the self-teaching round, with 0 for the model before self-teaching; nil for other trials.
         public package(set) var round: Int?
-        /// Whether that round's model replaced the best so far; nil for round 0 and for other trials.
+        /// Whether this round's model replaced the best model so far; nil for round 0 and for other trials.
         public package(set) var isKept: Bool?
 
         /// The name, with the decision if a round was refused.
@@ -129,9 +129,9 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public struct Part: Sendable, Hashable, Codable {
         /// The label or field.
         public let name: String
-        /// The test rows that have the label, or in which either the given answer or the response has the field.
+        /// The number of test rows that have the label, or that have the field in either the reference answer or the response.
         public let n: Int
-        /// How many of them were right in it.
+        /// The number of those rows in which the model got this label or field right.
         public let right: Int
 
         package init(name: String, n: Int, right: Int) { (self.name, self.n, self.right) = (name, n, right) }
@@ -141,9 +141,9 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public struct Confusion: Sendable, Hashable, Codable {
         /// The right label, field or answer.
         public let expected: String
-        /// The model's answer, or the way in which it was wrong.
+        /// The model's answer, or a description of its mistake, such as `field is missing`.
         public let answered: String
-        /// The test rows with this error.
+        /// The number of test rows with this error.
         public let count: Int
 
         package init(expected: String, answered: String, count: Int) {
@@ -151,17 +151,17 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         }
     }
 
-    /// A row in which the given answer and another one differ.
+    /// A row whose answer in the file differs from another answer, usually the model's.
     public struct Row: Sendable, Hashable, Codable {
-        /// The file and the row's line or number in it.
+        /// The file's name, with the row's line number or row number.
         public let place: String
         /// The row's prompt.
         public let prompt: String
         /// The answer that the file gives.
         public let given: String
-        /// The other answer.
+        /// The answer that differs from `given`.
         public let answered: String
-        /// The verifier's feedback, or the reason to doubt the given answer.
+        /// The verifier's feedback, or the reason to doubt `given`.
         public let remark: String
 
         package init(place: String, prompt: String, given: String, answered: String, remark: String) {
@@ -171,7 +171,7 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
 
     /// The verdict of one test row, for paired comparisons with other systems.
     public struct Outcome: Sendable, Hashable, Codable {
-        /// The row's line or number in its file.
+        /// The row's line number in its file, or its row number in formats without lines.
         public let line: Int
         /// Whether the improved model's answer was right.
         public let isRight: Bool
@@ -179,13 +179,13 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         package init(line: Int, isRight: Bool) { (self.line, self.isRight) = (line, isRight) }
     }
 
-    /// The time that an improvement was given, and its use.
+    /// The time limit of an improvement, and the time that it used.
     public struct Seconds: Sendable, Hashable, Codable {
         /// The time limit.
         public let limit: Double
-        /// All time spent, without the download of a model.
+        /// The total time spent, not counting model downloads.
         public let total: Double
-        /// The part of it that went into the gate, the test, calibration and baselines.
+        /// The part of `total` that was spent on the gate's evaluations, the final test, calibration and baselines.
         public let evaluate: Double
 
         package init(limit: Double, total: Double, evaluate: Double) { (self.limit, self.total, self.evaluate) = (limit, total, evaluate) }
@@ -193,99 +193,112 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
 
     /// The improvement's name in the store.
     public var id = ""
-    /// The run whose incumbent is the improved language model, even if that did not win; empty if none was trained.
+    /// The run that holds the improved language model, even if a predictor won; empty if no language model was trained.
     public var runID = ""
-    /// SHA-256 of the improved language model's trained weights; empty if none was trained.
+    /// The SHA-256 of the improved language model's trained weights; empty if no language model was trained.
     public var weightsHash = ""
-    /// The base model as it was named.
+    /// The base model, as the user named it.
     public var model = ""
-    /// The precision of all stages and of the test, `exact` or `fastest`; nil at a service, and for results of earlier releases, all exact.
+    /// The precision of the language model in all stages and in the test, `exact` or `fastest`.
+    ///
+    /// Nil for a remote model, if only predictors were trained, and in results of earlier releases, which always used `exact`.
     public var precision: String?
-    /// The arithmetic of the test's matrix products, such as `bf16`; nil if `precision` is.
+    /// The number format of the matrix products in the test, such as `bf16`; nil if `precision` is nil.
     public var arithmetic: String?
-    /// The user's file as it was named.
+    /// The file of rows, as the user named it.
     public var file = ""
     /// The kind of job, as `--kind` names it.
     public var kind = ""
-    /// The job as it was recognised, in one sentence.
+    /// A one-sentence description of the job that was recognised in the file.
     public var job = ""
-    /// The meaning of "right" and of the answers that were measured.
+    /// A description of how the test answers were produced and judged.
     public var measure = ""
-    /// The improved model on the test rows.
+    /// The improved model's score on the test rows.
     public var after: Score
-    /// The base model on the same rows, or on a random part of them if it answers slowly.
+    /// The starting model's score on the same rows, or on a random subset of them if that model is slow.
+    ///
+    /// The starting model is the base model, or the result that `from` names. If there is none, the first baseline takes its place.
     public var before: Score
-    /// Cheap baselines on the same rows.
+    /// The scores of simple baselines on the same rows.
     public var baselines: [Score] = []
-    /// All test rows, of which `after.n` were answered within the time.
+    /// The total number of test rows; `after.n` says how many of them were answered within the budget.
     public var testRows = 0
     /// The stages in order.
     public var stages: [Stage] = []
-    /// The reason why no further stage ran.
+    /// The reason why no further stage was run.
     public var ending = ""
-    /// Accuracy by label or field, the lowest first.
+    /// The accuracy for each label or field, the lowest first.
     public var parts: [Part] = []
-    /// The commonest errors.
+    /// The most frequent kinds of error.
     public var confusions: [Confusion] = []
     /// Up to twenty test rows that the improved model got wrong.
     public var errors: [Row] = []
-    /// Rows whose given answer looks wrong.
+    /// Rows whose answer in the file is probably wrong.
     public var suspects: [Row] = []
     /// The verdict of each test row that was answered.
     public var outcomes: [Outcome] = []
-    /// The expected calibration error of `apply`'s confidence on the test rows; nil if there is no confidence.
+    /// The expected calibration error, on the test rows, of the confidence that `apply` reports; nil if it reports none.
     public var calibrationError: Double?
-    /// Remarks on the rows: guesses, omissions and twins.
+    /// Remarks on the rows, such as guesses about their format, rows that were left out, and near-duplicates.
     public var notes: [String] = []
-    /// The improved model on the test rows without the constraint to labels, as `serve` and exports answer; nil for jobs without labels.
+    /// The improved model's test result if it may write any text, as in `serve` and exports, and not only one of the labels.
+    ///
+    /// Nil if the job has no labels, or if a predictor or a model behind an API answers.
     public var unconstrained: Tally?
 
-    /// The episodes of the test; nil unless the rows were played in a harness.
+    /// Details of the test episodes; nil unless the rows were played in a harness (an agent, an environment or tools).
     public var play: Play?
 
-    /// The notes; nil if only weights were trained.
+    /// The notes, such as examples and rules, that are added to the improved model's prompts; nil if only weights were trained.
     public var notebook: Notes?
-    /// The calls and tokens of an improvement by notes alone; nil for others.
+    /// The limits and the use of model calls and tokens; nil unless the improvement only wrote notes and trained no weights.
     public var budget: Budget?
-    /// The run or the export that was continued, which `before` then measures; nil if the base model was the start.
+    /// The earlier run or export that this improvement continued, and that `before` measures; nil if it began with the base model.
     public var from: String?
-    /// The old and the new test rows apart, and the old and the new labels if some were added; nil unless a result was continued.
+    /// Separate scores for old and new test rows, and for old and new labels if labels were added; nil unless a result was continued.
     public var groups: [Group]?
 
-    /// The predictor that won on the held-out rows, and that `after` measures; nil if the language model answers.
+    /// The name of the predictor that won on the held-out rows, and that `after` measures; nil if the language model won.
     public var winner: String?
-    /// The models that competed, in order; nil if only a language model was improved.
+    /// The models that were compared on the held-out rows, in the order tried; nil if only a language model was improved.
     public var trials: [Trial]?
-    /// The quality given up and the work saved by `--prefer speed`; nil without it, and unless a new predictor answers.
+    /// The quality lost and the computation saved by `--prefer speed`; nil unless that option was given and a new predictor won.
     public var tradeoff: Tradeoff?
-    /// True if the winner is the predictor of the continued result.
+    /// True if the predictor of the earlier result, which this improvement continued, is still the winner; otherwise nil.
     public var keepsEarlier: Bool?
-    /// The key of the measure that carries the claim; nil for accuracy.
+    /// The key of the primary measure, by which the model was chosen and its gain was tested; nil if that measure is accuracy.
     public var primaryMeasure: String?
-    /// Whether the test shows a gain over `before` at the two-sided level of 5 %; nil in results of earlier releases.
+    /// Whether the gain of `after` over `before` is significant in a two-sided test at the 5 % level; nil in results of earlier releases.
     public var isProved: Bool?
-    /// The strongest trivial baseline, if it is ahead of `before` or level with the improved model; the headline compares with it.
+    /// The name of the best trivial baseline, such as always giving the commonest answer.
+    ///
+    /// It is present only if that baseline beats `before` or is at least as good as `after`. The printed headline then compares the
+    /// improved model with that baseline.
     public var rival: String?
-    /// The test rows that would show a difference of the measured size four times in five; nil if it is significant or zero.
+    /// The estimated number of test rows needed to detect the measured difference between `after` and `before` with 80 % power.
+    ///
+    /// Nil if the difference is already significant, or is zero.
     public var rowsToDecide: Int?
-    /// The command that trains cheap models on the same rows; nil if they have competed, or cannot.
+    /// A command that trains predictors on the same rows; nil if predictors were already tried, or cannot be used for this job.
     public var encoderCommand: String?
-    /// The gain from the model's own answers; nil if it learned none and nearly all training rows have a given answer.
+    /// The data for measuring the gain from self-teaching, in which the model trains on its own answers.
+    ///
+    /// Nil if no self-teaching stage ran and nearly all training rows have an answer in the file.
     public var selfTeaching: SelfTeaching?
-    /// The frequency penalty with which the improved model writes greedy responses; nil for none.
+    /// The frequency penalty that the improved model uses in greedy decoding; nil if it uses none.
     public var frequencyPenalty: Double?
-    /// The threshold for sure answers; nil without `--sure`.
+    /// The result of calibrating a confidence threshold for `--sure`; nil without that option.
     public var sure: Sure?
-    /// True if the given answers are a model's, from a log, so that every accuracy is the agreement with that model.
+    /// True if the file's answers come from a log of another model, so that every accuracy measures agreement with that model.
     public var isAgreement: Bool?
 
-    /// A part of the test rows of a continued improvement.
+    /// The scores on one subset of the test rows, for an improvement that continued an earlier result.
     public struct Group: Sendable, Hashable, Codable {
         /// `old rows`, `new rows`, `old labels` or `new labels`.
         public let name: String
-        /// The improved model on those rows.
+        /// The improved model's score on these rows.
         public let after: Score
-        /// The earlier result on those of them that it has answered.
+        /// The earlier result's score on these rows, or on as many of them as it answered.
         public let before: Score
 
         package init(name: String, after: Score, before: Score) {
@@ -295,15 +308,15 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         }
     }
 
-    /// The episodes of an improvement with an agent, an environment or tools.
+    /// The test episodes of an improvement that used an agent, an environment or tools.
     public struct Play: Sendable, Hashable, Codable {
-        /// The user's programs.
+        /// The user's agent, environment or tools.
         public let harness: Harness
-        /// The model calls of the improved model's test episodes; nil for an environment.
+        /// The counts of model calls in the improved model's test episodes; nil for an environment.
         public let calls: CallCounts?
-        /// The seconds, since the last start or resumption, in which at least one episode was in the harness and not in the model.
+        /// The time during which at least one episode was waiting for the harness, since the improvement was last started or resumed.
         public let seconds: Double
-        /// Test episodes of the base and of the improved model.
+        /// Example test episodes, each played by both the base model and the improved model.
         public let examples: [ExamplePair]
 
         package init(harness: Harness, calls: CallCounts?, seconds: Double, examples: [ExamplePair]) {
@@ -311,11 +324,11 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         }
     }
 
-    /// A number of right answers.
+    /// A count of right answers out of a total.
     public struct Tally: Sendable, Hashable, Codable {
-        /// The right answers.
+        /// The number of right answers.
         public let right: Int
-        /// All answers.
+        /// The total number of answers.
         public let n: Int
 
         /// A tally.

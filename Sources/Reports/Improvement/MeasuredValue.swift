@@ -1,22 +1,25 @@
 public import Autodidact
 
-/// The value of one measure of a job's field, such as chrF or F1.
+/// The value of a measure that is specific to a kind of job, such as chrF or F1.
 public struct MeasuredValue: Sendable, Hashable, Codable {
-    /// The measure's name for programs, such as `microF1`.
+    /// The measure's identifier, such as `microF1`.
     public let key: String
-    /// The measure's name for people.
+    /// The measure's display name.
     public let name: String
-    /// The value as its field prints it.
+    /// The value, formatted on the measure's customary scale, such as 0 to 100 for F1.
     public let text: String
     /// The value with its 95 % bootstrap interval.
     public let value: Estimate
-    /// The improved model's value minus this one on the same rows, with its paired 95 % interval; nil if nothing is compared.
+    /// The difference between two models on the same rows, with its paired 95 % interval; nil if nothing is compared.
+    ///
+    /// In `improve` and `eval`, it is the value of the improved or evaluated model (or solver) minus `value`. In `compare`, it is `value`
+    /// minus the base model's value.
     public let difference: Estimate?
-    /// The two-sided p-value of that difference.
+    /// The two-sided p-value of `difference`.
     public let pValue: Double?
-    /// The interval of the value, on the scale of `text`.
+    /// The interval of `value`, formatted on the scale of `text`.
     public package(set) var intervalText: String?
-    /// The difference with its interval, on the scale of `text`.
+    /// `difference` with its interval, formatted on the scale of `text`.
     public package(set) var differenceText: String?
 
     package init(key: String, name: String, text: String, value: Estimate, difference: Estimate? = nil, pValue: Double? = nil) {

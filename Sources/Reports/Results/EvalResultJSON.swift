@@ -4,43 +4,47 @@ public import Autodidact
 ///
 /// Scripts rely on the names; others may be added.
 public struct EvalResultJSON: Sendable, Hashable, Codable {
-    /// The model as it was named.
+    /// The model, as the user named it.
     public let model: String
-    /// The task's slug.
+    /// The task's name.
     public let task: String
-    /// Problems evaluated.
+    /// The number of problems that were evaluated.
     public let n: Int
-    /// Samples for each problem.
+    /// The number of responses that were sampled for each problem.
     public let k: Int
-    /// The mean share of correct samples: `value`, `low`, `high`.
+    /// The share of the k samples that are correct, averaged over the problems (mean@k).
     public let meanAtK: Estimate
-    /// The chance that at least one of k samples is correct.
+    /// The chance that at least one of a problem's k samples is correct (pass@k).
     public let passAtK: Estimate
-    /// The share of problems whose greedy response is correct; not written if the model gives none, and then unknown: 0 in [0, 1].
+    /// The share of problems whose greedy response is correct; absent from the JSON if the model gave no greedy responses.
+    ///
+    /// - Note: Without greedy responses, this property is 0 with the interval [0, 1].
     public let greedy: Estimate
-    /// Problems that were to be evaluated too, before a budget of tokens was spent; absent if none was left out.
+    /// The number of problems that were skipped because the token budget ran out; absent if there are none.
     public let leftOut: Int?
-    /// The model whose majority vote the answers are, so that right means agreement with it; absent if they are not known to be votes.
+    /// The model whose majority votes are the file's answers; absent if the answers are not known to come from a vote.
+    ///
+    /// If it is present, "correct" means agreement with that model.
     public let votedBy: String?
-    /// Responses that were cut off at the limit of tokens; absent if none was.
+    /// The number of responses that were cut off at the token limit; absent if there are none.
     public let cutOff: Int?
-    /// Notes on how the model was asked and on the result, in sentences; absent if there are none.
+    /// Remarks on how the model was prompted and on the result; absent if there are none.
     public let notes: [String]?
     /// Whether any greedy response was judged.
     public let hasGreedy: Bool
-    /// The mean of each further measure of the task, by name; absent if it has none.
+    /// The mean of each additional measure that the task defines, by name; absent if it defines none.
     public let measures: [String: Estimate]?
-    /// The effect of each attempt; absent for a task of one attempt.
+    /// The results after each attempt, if the model may retry a problem after feedback; absent if it gets only one attempt.
     public let attempts: AttemptReport?
     /// The precision at which the model computed, `exact` or `fastest`; absent for a remote model.
     public package(set) var precision: String?
-    /// The arithmetic of its matrix products, such as `bf16`; absent for a remote model.
+    /// The number format of the model's matrix products, such as `bf16`; absent for a remote model.
     public package(set) var arithmetic: String?
     /// The predictor that answered, such as `fine-tuned encoder`; absent for a language model.
     public package(set) var winner: String?
-    /// The measures of a recognised job on the greedy responses, such as chrF; absent if it has none.
+    /// The measures for this kind of job, such as chrF, computed on the greedy responses; absent if the job has none.
     ///
-    /// Those of a compared model hold the difference: the first model's value minus its own.
+    /// For the model of `--compare`, each measure also has a `difference`: the value for `--model` minus the value for `--compare`.
     public package(set) var jobMeasures: [MeasuredValue]?
 
     /// The result of an evaluation.

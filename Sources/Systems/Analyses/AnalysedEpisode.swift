@@ -1,20 +1,22 @@
 import Autodidact
 
-/// An episode that an analysis has chosen or marked.
+/// An episode that an analysis selected or annotated.
 public struct AnalysedEpisode: Sendable, Hashable, Codable {
-    /// The id of its problem.
+    /// The id of the episode's problem.
     public let problem: String
-    /// The prompt or row of its problem.
+    /// The prompt or row of the episode's problem.
     public let goal: String
-    /// The row of the report's tables that it belongs to.
+    /// The row of the report's tables to which the episode belongs.
     public let subject: String
-    /// The model's turns, with tool calls in the tagged form.
+    /// The text of the model's turns, in which tool calls are written as tags.
     public let actions: [String]
-    /// Whether it ended right; nil if it has no verdict.
+    /// Whether the episode's outcome was correct; nil if it has no verdict.
     public let isCorrect: Bool?
-    /// The surprise of each turn in nats, nil for one that the model cannot read; nil if the analysis measures none.
+    /// The surprisal of each turn, in nats; nil if the analysis does not measure it.
+    ///
+    /// A turn that the model cannot score has no value, which is `null` in JSON.
     public internal(set) var surprise: [Double?]?
-    /// The number of the first turn that is marked as a mistake, from 1; nil if none is.
+    /// The number of the first turn that the analysis marked as a mistake, counted from 1; nil if it marked none.
     public internal(set) var markedStep: Int?
 
     init(_ episode: Episode, subject: String) {

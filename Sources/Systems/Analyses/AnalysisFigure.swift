@@ -15,21 +15,21 @@ public struct AnalysisFigure: Sendable, Hashable, Codable {
         case count
     }
 
-    /// The table in which it is shown.
+    /// The table of the report in which the figure is shown.
     public let section: String
-    /// Its row: the signal, method or weight.
+    /// The figure's row in that table: the signal, method, weight or word that it describes.
     public let subject: String
-    /// Its column.
+    /// The figure's column in that table.
     public let quantity: String
-    /// Its scale.
+    /// The figure's scale.
     public let unit: Unit
-    /// The number of problems that it rests on.
+    /// The number of problems from which the figure was computed.
     public let n: Int
-    /// The value; nil if the problems are too few.
+    /// The value; nil if there are too few problems.
     public internal(set) var estimate: Estimate?
-    /// The two-sided p-value against no difference, adjusted by Holm's method over the rows of its column; nil if nothing was tested.
+    /// The two-sided p-value for a difference from zero, after Holm's correction over the figure's column; nil if nothing was tested.
     public internal(set) var pValue: Double?
-    /// The reason why there is no value; nil if there is one.
+    /// The reason why the figure has no `estimate`; nil if it has one.
     public internal(set) var missing: String?
 
     /// Whether the test shows a difference at the 5 % level.

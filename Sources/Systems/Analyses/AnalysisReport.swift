@@ -2,23 +2,23 @@ import Autodidact
 
 /// The result of analysing a model on the held-out problems of a task.
 public struct AnalysisReport: Sendable, Hashable, Codable {
-    /// The slug of the analysis.
+    /// The name of the analysis.
     public let analysis: String
     /// The model's name.
     public let model: String
-    /// The task's slug.
+    /// The task's name.
     public let task: String
     /// The number of held-out problems.
     public let n: Int
-    /// The samples of each problem; nil if the analysis chooses them itself.
+    /// The number of responses that were sampled for each problem; nil if the analysis decides that itself.
     public let k: Int?
     /// The figures, in the order in which they are shown.
     public let figures: [AnalysisFigure]
-    /// The consequence for the user, in plain words.
+    /// What the result means for the user, in plain words.
     public let conclusion: String
-    /// Limits of this result, each a sentence without its full stop.
+    /// Caveats on this result, each a sentence without a final full stop.
     public let notes: [String]
-    /// The episodes that the analysis has chosen or marked; nil for tasks of one answer.
+    /// The episodes that the analysis selected or annotated; nil for single-turn tasks.
     public let episodes: [AnalysedEpisode]?
 
     /// The report of an analysis on a bench.

@@ -204,9 +204,9 @@ extension JSONLTask {
     }
 }
 
-/// An answer in a file that is not a plain number, with the number that was read in it.
+/// An answer in a file that is not a plain number, with the number that the verifier found in it.
 public struct ReadNumber: Sendable, Hashable, Encodable {
-    /// The row, by its line.
+    /// The row's line number.
     public let line: Int
     /// The row's answer, or its beginning.
     public let text: String
@@ -225,9 +225,9 @@ extension JSONLTask {
 
 /// An answer in a file, with the number of rows that have it.
 public struct AnswerCount: Sendable, Hashable, Encodable {
-    /// The answer, as responses are compared with it.
+    /// The answer, in the form in which the verifier compares it with responses.
     public let answer: String
-    /// The rows that state it.
+    /// The number of rows with this answer.
     public let rows: Int
 }
 

@@ -4,15 +4,15 @@ public import Autodidact
 import Synchronization
 import Texts
 
-/// A pair of near-duplicate problems, so that one reveals the other's answer.
+/// A pair of near-duplicate problems, of which one gives away the other's answer.
 public struct Likeness: Sendable, Hashable, Encodable {
-    /// The later of the two, by its line.
+    /// The line number of the later problem.
     public let line: Int
-    /// The first that asks the same.
+    /// The line number of the first problem that asks the same question.
     public let earlier: Int
-    /// The part of the task that the later one belongs to.
+    /// The split of the later problem.
     public let split: Split
-    /// The split of the earlier one; if it differs, a policy is measured on a problem that it has practised.
+    /// The split of the earlier problem; if it differs from `split`, a model may be evaluated on a problem that it was trained on.
     public let earlierSplit: Split
 
     /// Whether one is practised and the other measured, or both measured apart.
