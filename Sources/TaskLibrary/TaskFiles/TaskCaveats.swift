@@ -154,9 +154,7 @@ extension JSONLTask {
 
     /// That a model which always gave the most frequent answer would be right as often, if that is so.
     public func caveats(on result: EvaluationResult) -> [String] {
-        // Only answers that are compared can be given always.
-        guard let any = problems.first?.problem, blank(for: any) == nil else { return [] }
-        return result.constantAnswerCaveats(among: problems.map(\.problem), shownAs: solution(to:))
+        result.constantAnswerCaveats(among: problems.map(\.problem), judgedBy: rowVerifier, shownAs: solution(to:))
     }
 }
 
@@ -168,14 +166,18 @@ extension JobTask {
 
     /// That a model which always gave the most frequent answer would be right as often, if that is so.
     public func caveats(on result: EvaluationResult) -> [String] {
-        [.programs, .preferences].contains(job.header.kind)
-            ? [] : result.constantAnswerCaveats(among: problems) { row(of: $0)?.response }
+        if job.header.kind == .preferences { return [] }
+        return result.constantAnswerCaveats(among: problems, judgedBy: rowVerifier) { row(of: $0)?.response }
     }
 }
 
 extension EvaluationResult {
     /// A sentence if the most frequent reference of the measured problems is right as often as the lower end of the result's interval.
-    fileprivate func constantAnswerCaveats(among problems: [Problem], shownAs response: (Problem) -> String?) -> [String] {
+    fileprivate func constantAnswerCaveats(
+        among problems: [Problem], judgedBy verifier: any RowVerifier, shownAs response: (Problem) -> String?
+    ) -> [String] {
+        // Equal references mean equal right responses only if the verifier compares the two.
+        guard let first = problems.first, verifier.blank(for: first) == nil else { return [] }
         let measured = Set(outcomes.map(\.problem)), right = meanAtK(), answered = problems.filter { measured.contains($0.id) }
         guard right.value > 0,
             let most = Dictionary(grouping: answered, by: \.reference).max(by: { ($0.value.count, $1.key) < ($1.value.count, $0.key) }),
