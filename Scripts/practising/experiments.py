@@ -193,7 +193,10 @@ def timings() -> list[Timing]:
     added = (Timing(label, " ".join(["steps=1", *list(SHORTCUTS.values())[: place + 1]])) for place, label in enumerate(SHORTCUTS))
     plain, (batches, vocabulary, quantized) = Timing("plain", "steps=4 problemsPerStep=4"), added
     screen = Timing("screen", f"{vocabulary.changes} training.screensVocabulary=true")
-    return [plain, batches, vocabulary, screen, quantized, Timing("cache", f"{quantized.changes} training.quantizedCache=true")]
+    cache = Timing("cache", f"{quantized.changes} training.quantizedCache=true")
+    # The machine's speed varies by more than these two settings save, so each has a reference of its own, which runs at the same time.
+    pairs = [screen, replace(vocabulary, label="screen-reference"), cache, replace(quantized, label="cache-reference")]
+    return [plain, batches, vocabulary, quantized, *pairs]
 
 
 def fast_trial(setting: str, label: str, changes: str, responses: int = 3200) -> Trial:
@@ -211,6 +214,9 @@ def with_seeds(first: Trial, seeds: int = 2) -> list[Trial]:
 
 ENGINE = f"{SHORTCUTS['vocabulary']} {SHORTCUTS['8bit']}"
 ENGINE_PUZZLES = Trial("puzzles", "engine", "grpo", f"steps=20 problemsPerStep=4 {ENGINE} learningRate=3e-5")
+# The settings that `ENGINE` lacks. They share their trials, since seeds differ by more than one trial of each could show.
+OTHERS = f"{SHORTCUTS['vocabulary']} training.screensVocabulary=true training.quantizedCache=true training.endsLoops=true"
+OTHERS_PUZZLES = Trial("puzzles", "screen-cache-loops", "grpo", f"steps=20 problemsPerStep=4 {OTHERS} learningRate=3e-5")
 FAST_PUZZLES = fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=640)
 MUON = "training.optimizer=muon training.frozenShare=0.4 learningRate=1e-4"
 
@@ -233,6 +239,7 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(fast_trial(setting, "3e-5", "learningRate=3e-5") for setting in ("instructions", "puzzles", "programs", "word-problems")),
     *with_seeds(FAST_PUZZLES),
     *with_seeds(ENGINE_PUZZLES, seeds=4),
+    *with_seeds(OTHERS_PUZZLES, seeds=3),
     *with_seeds(trial("puzzles", "grpo", 3e-5), seeds=4)[1:],
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
