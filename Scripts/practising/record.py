@@ -60,7 +60,7 @@ def answering_tables(entries: dict[str, Row]) -> list[str]:
 
 
 def timing_table(entries: dict[str, Row]) -> list[str]:
-    """Milliseconds for each token, and the speed-up on the tokens of the plain timing, with its range over the seeds."""
+    """Milliseconds for each token, and the speed-up over the timing's own reference or else the plain one, with its range over the seeds."""
     phases = (("sampleSeconds", "tokensSampled"), ("trainSeconds", "tokensTrained"))
 
     def seconds(entry: Row, plain: Row, seed: int) -> float:
@@ -68,7 +68,8 @@ def timing_table(entries: dict[str, Row]) -> list[str]:
 
     rows: list[list[object]] = []
     for entry in sorted((entry for entry in entries.values() if "sampleSeconds" in entry), key=lambda entry: len(entry["changes"])):
-        plain = entries.get(f"{entry['setting']}-timing-plain", entry)
+        usual = entry if entry["name"].endswith("-reference") else entries.get(f"{entry['setting']}-timing-plain", entry)
+        plain = entries.get(f"{entry['name']}-reference", usual)
         ratios = [seconds(plain, plain, seed) / seconds(entry, plain, seed) for seed in range(len(entry["sampleSeconds"]))]
         paces = [f"{1000 * sum(entry[taken]) / sum(entry[tokens]):.2f}" for taken, tokens in phases]
         rows.append([entry["name"], *paces, f"{statistics.geometric_mean(ratios):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"])
