@@ -49,10 +49,12 @@ let package = Package(
             targets: [
                 "Randomness", "Tensors", "LanguageModel", "Answers", "RowFiles", "InnerLoops", "Autodidact", "TaskLibrary", "Systems",
                 "Recipes", "Studies", "Backends", "Embeddings", "Remote", "Sandbox", "Queries", "RunStore", "Reports", "Observability",
-                "Serving", "Composition", "Improvement", "BaseModels", "Benchmarks", "Learning",
+                "Serving", "AutodidactRuntime", "Composition", "Improvement", "BaseModels", "Benchmarks", "Learning",
             ]),
         // Models and tasks by name, runs, `improve` and exports; no server, and so no SwiftNIO.
         .library(name: "AutodidactTraining", targets: ["AutodidactCore", "Composition", "Improvement"]),
+        // Opens an exported model and answers with it; no store, sandbox, network or training method.
+        .library(name: "AutodidactRuntime", targets: ["AutodidactRuntime"]),
         // The loop on this machine, by one import.
         .library(name: "AutodidactCore", targets: ["AutodidactCore"]),
         // Denoisers, controllers and learners of tables; none of the other libraries depends on these targets.
@@ -106,6 +108,10 @@ let package = Package(
             dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Randomness", "TaskLibrary", "Tensors", "Texts"],
             swiftSettings: optimised),
         .target(
+            name: "AutodidactRuntime",
+            dependencies: ["Autodidact", "Backends", "LanguageModel", "Predictors", "Randomness", "TaskLibrary", "Tensors", "Texts"],
+            swiftSettings: quick),
+        .target(
             name: "Remote",
             dependencies: [
                 "CSystemCurl", "Autodidact", "Backends", "LanguageModel", "Randomness", "Texts", subprocess,
@@ -135,18 +141,16 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "Backends", "Embeddings", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote",
-                "Reports",
-                "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "AutodidactRuntime", "Backends", "Embeddings", "LanguageModel", "Observability", "Predictors", "Queries",
+                "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
         ),
         .target(
             name: "Improvement",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "LanguageModel", "Observability", "Predictors", "Queries", "Randomness", "Remote",
-                "Reports",
-                "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "AutodidactRuntime", "Backends", "Composition", "LanguageModel", "Observability", "Predictors", "Queries",
+                "Randomness", "Remote", "Reports", "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
         ),
@@ -288,7 +292,8 @@ let package = Package(
         .testTarget(
             name: "ImprovementTests",
             dependencies: [
-                "Improvement", "Autodidact", "Backends", "Benchmarks", "Predictors", "LanguageModel", "Systems", "Composition",
+                "Improvement", "Autodidact", "AutodidactRuntime", "Backends", "Benchmarks", "Predictors", "LanguageModel", "Systems",
+                "Composition",
                 "Learning", "Randomness", "Reports", "RunStore", "SQLiteAccess", "Serving", "TaskLibrary", "Tensors", "TestSupport",
                 "WebServer", httpTypes,
             ],

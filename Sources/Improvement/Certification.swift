@@ -1,5 +1,6 @@
 import Autodidact
-package import Composition
+package import AutodidactRuntime
+import Composition
 import Foundation
 import Predictors
 import Reports
@@ -13,33 +14,22 @@ struct Certification {
 
     /// - Parameter hasFairTest: Whether the splits are free of the faults of earlier releases.
     init(accuracy: Double, risk: Double?, of measured: FinalTest.Measurement, on job: Job, hasFairTest: Bool) {
-        let validation = Self.answers(in: measured.heldOut, of: measured)
-        let test = Self.answers(in: measured.after, of: measured)
+        let validation: [ModelAnswer] = measured.heldOut.compactMap { measured.answers[$0.problem.id] }
         var rule = SureRule(
             accuracy: accuracy, training: job.rows.filter { $0.split == .train }.map(\.asked),
             validation: job.answered(.heldOut).map(\.asked), ignoresTools: job.header.codec?.callsTools == true,
-            meaning: MeaningCheck(validation: validation.compactMap { $0?.embedding }), hasFairTest: hasFairTest)
-        func samples(_ episodes: [Episode], _ answers: [RowAnswer?]) -> [LearnThenTest.Sample] {
-            zip(episodes, answers).map { episode, answer in
-                let confidence = answer.flatMap { rule.probability(of: $0, to: FinalTest.question(of: episode.problem)) }
+            meaning: MeaningCheck(validation: validation.compactMap(\.embedding)), hasFairTest: hasFairTest)
+        func samples(_ episodes: [Episode]) -> [LearnThenTest.Sample] {
+            episodes.map { episode in
+                let confidence = measured.answers[episode.problem.id].flatMap { rule.probability(of: $0, to: episode.problem.asked) }
                 return LearnThenTest.Sample(confidence: confidence, isRight: episode.verdict.isCorrect)
             }
         }
         let outcome = LearnThenTest(accuracy: accuracy, risk: risk ?? LearnThenTest.level)
-            .outcome(validation: samples(measured.heldOut, validation), test: samples(measured.after, test))
+            .outcome(validation: samples(measured.heldOut), test: samples(measured.after))
         if case .certified(let selection) = outcome { rule.threshold = selection.threshold }
         self.rule = rule
         figures = ImprovementResult.Sure(outcome, accuracy: accuracy, n: measured.after.count)
-    }
-
-    /// The answers of some episodes as `apply` and `serve` have them, so that the rule which is tested is the one that is used.
-    private static func answers(in episodes: [Episode], of measured: FinalTest.Measurement) -> [RowAnswer?] {
-        if measured.predictor != nil { return episodes.map { measured.predicted[$0.problem.id] } }
-        return episodes.map { episode in
-            let answer = RowAnswer(
-                response: episode.response, probability: exp(episode.logprob), isTruncated: episode.stopReason == .length)
-            return episode.sampledTokens > 0 ? answer : nil
-        }
     }
 
     /// Refuses a job whose answers are not right or wrong or have no probability, and returns a warning if its test is too small.
@@ -78,19 +68,5 @@ extension ImprovementRequest {
         let plain = text.filter { !$0.isWhitespace }.replacing(",", with: ".")
         guard let number = Double(plain.hasSuffix("%") ? String(plain.dropLast()) : plain), number.isFinite else { return nil }
         return plain.hasSuffix("%") || number > 1 ? Double("\(number)e-2") : number
-    }
-}
-
-extension SureRule {
-    /// Whether a model is sure of its answer to a question.
-    func isSure(of answer: RowAnswer, to question: AskedConversation) -> Bool {
-        guard let threshold, let probability = probability(of: answer, to: question) else { return false }
-        return probability >= threshold
-    }
-
-    /// The probability that is compared with the threshold; nil if the answer is never sure.
-    fileprivate func probability(of answer: RowAnswer, to question: AskedConversation) -> Double? {
-        guard !answer.isTruncated, !answer.isInputTruncated, !answer.isMalformed else { return nil }
-        return isFamiliar(question, answeredWith: answer.response ?? "", embedding: answer.embedding) ? answer.probability : nil
     }
 }

@@ -56,7 +56,7 @@ struct ImprovementRecord: Sendable, Codable {
     var hasFairTest: Bool?
     var result: ImprovementResult?
     /// The progress of the predictors; nil if none competes.
-    var contest: PredictorContest.State?
+    var contest: PredictorContender.State?
 
     /// The model's first responses, if it practises without given solutions.
     var screen: PracticeScreen? {

@@ -164,7 +164,8 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         }
         if let result = record.result { return try folder.publish(result) }
         return try await ProgramHost.with(record.request.isUnconfined ? .none : .sandbox, in: environment.with(store)) { host in
-            try await finish(try OpenImprovement(resuming: folder, record: record, in: store, host: host), isResumed: true)
+            try await Contest(continuing: try OpenImprovement(resuming: folder, record: record, in: store, host: host)).finish(
+                isResumed: true)
         }
     }
 
@@ -200,37 +201,10 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
         try await environment.fetchJudge(of: verifier)
         if teacher == nil { _ = try await RunTeacher(nil, environment: environment) }
         return try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { host in
-            switch means {
-            case .notes:
-                let improver = try await NoteImprover(starting: self, host: host, store: store)
-                began(improver.open.record.id)
-                return try await improver.finish()
-            case .weights:
-                let improver = try await Improver(starting: self, host: host, store: store)
-                began(improver.open.record.id)
-                return try await improver.finish()
-            case .encoder:
-                let improver = try await EncoderImprover(starting: self, host: host, store: store)
-                began(improver.open.record.id)
-                return try await improver.finish()
-            case .notesAndWeights:
-                // The checks of training come first, so that no time goes into notes for a model that cannot follow them.
-                let open = try await Improver(starting: self, host: host, store: store).open
-                began(open.record.id)
-                return try await Self.finish(open, isResumed: false)
-            }
+            let contest = try await Contest(starting: self, host: host, store: store)
+            began(contest.open.record.id)
+            return try await contest.finish(isResumed: false)
         }
-    }
-
-    private static func finish(_ open: OpenImprovement, isResumed: Bool) async throws -> ImprovementResult {
-        let means = open.record.request.means
-        if means == .encoder { return try await EncoderImprover(resuming: open).finish() }
-        if means == .notes { return try await NoteImprover(continuing: open).finish() }
-        guard means == .notesAndWeights && open.record.noteEvaluationSeconds == nil else {
-            return try await Improver(continuing: open, isResumed: isResumed).finish()
-        }
-        try await NoteImprover(continuing: open).handOver()
-        return try await Improver(continuing: open, isResumed: false).finish()
     }
 
     /// Whether the model is behind an OpenAI-compatible API.

@@ -24,6 +24,7 @@ final class OpenImprovement {
     /// Keeps a second process from continuing the same improvement.
     private let lock: StoredLedger
     private var log: TensorBoardLog?
+    private var fittedBaselines: Baselines?
 
     var environment: RunEnvironment { host.environment }
     var job: JobTask { task.job }
@@ -108,11 +109,22 @@ final class OpenImprovement {
         return log
     }
 
-    /// The cheap baselines, whose time counts as evaluation.
+    /// The baselines, which the first call fits; that time counts as evaluation.
+    @discardableResult
     func baselines() -> Baselines {
+        if let fittedBaselines { return fittedBaselines }
         let began = watch.seconds
-        defer { record.evaluationSeconds += watch.seconds - began }
-        return Baselines(of: job.job, files: record.files, within: record.request.seconds, clock: environment.world.clock)
+        let baselines = Baselines(of: job.job, files: record.files, within: record.request.seconds, clock: environment.world.clock)
+        record.evaluationSeconds += watch.seconds - began
+        fittedBaselines = baselines
+        return baselines
+    }
+
+    /// The error of a budget of calls, tokens or time that has run out before a step.
+    func exhausted(before step: String) -> WorkFailed {
+        WorkFailed(
+            "the budget of \(record.request.budget.inWords) ran out before \(step); the paid answers are kept, so continue with a larger "
+                + "--time, --calls or --tokens after 'autodidact improve --resume \(record.id)'")
     }
 
     // MARK: Stages
@@ -207,6 +219,7 @@ final class OpenImprovement {
         record.pending = nil
         record.evaluationSeconds += summary.seconds[.evaluate]
         try save()
+        ImprovedModel.Training.observer?.yield(.stage(stage))
         let heldOut = job.job.answered(.heldOut).count
         let rows =
             stage.n < heldOut
@@ -268,10 +281,6 @@ final class OpenImprovement {
             result.runID = runID
             result.weightsHash = try store.run(runID).weightsHash
         }
-        result.winner = measured.predictor?.name
-        if measured.predictor?.isEarlier == true { result.keepsEarlier = true }
-        if measured.predictor?.isEarlier == false { result.tradeoff = record.contest?.speed?.tradeoff }
-        if let trials = record.contest?.trials, !trials.isEmpty { result.trials = trials }
         (result.model, result.file, result.job) = (record.request.model ?? record.exactModel, record.request.file, job.job.summary())
         (result.stages, result.ending, result.notes) = (stages, ending, record.notes)
         if let reason = measured.unscorable.first {

@@ -184,7 +184,7 @@ struct TeacherAsking {
 
     /// Asks about some rows at once, and keeps their answers even if some calls fail.
     private mutating func answer(_ asked: [AskedConversation], by policy: any Policy) async throws {
-        let limit = min(reasons ? NoteImprover.reasoningTokens : Self.usualTokens, policy.contextLength / 2)
+        let limit = min(reasons ? NoteContender.reasoningTokens : Self.usualTokens, policy.contextLength / 2)
         let options = SamplingOptions.greedy(maximumTokens: request.maximumTokens ?? limit)
         let isLocal = teacher.model.url == nil
         // A small model would explain its label, or invent one.

@@ -1,4 +1,4 @@
-import Autodidact
+package import Autodidact
 import Dispatch
 import Embeddings
 package import Foundation
@@ -7,22 +7,8 @@ package import TaskLibrary
 package import Tensors
 import Texts
 
-/// A predictor's answer to one row.
-package struct Prediction: Sendable, Hashable {
-    /// The answer in the form of the given ones.
-    package let response: String
-    /// The probability of the whole answer, at a temperature that validation rows chose; nil for scores.
-    package let confidence: Double?
-    /// The probability of each of the codec's names; nil unless answers are labels or sets.
-    package let probabilities: [Double]?
-    /// Whether a member has read only a part of the row.
-    package let isTruncated: Bool
-    /// The row's vector of unit length, from the first member that makes one; nil if none does.
-    package let embedding: [Float]?
-}
-
 /// A model that answers with a task head and writes no text: a model on words, an encoder, or a blend of such models.
-package struct Predictor: Sendable {
+package struct Predictor: Answering {
     /// The file that describes a stored predictor; each member has a folder beside it.
     struct Card: Sendable, Codable {
         struct Entry: Sendable, Codable {
@@ -104,11 +90,15 @@ package struct Predictor: Sendable {
     /// A copy whose encoders multiply in 8 bits, which is faster and changes answers slightly; it cannot be saved.
     package func in8Bits() -> Predictor { Predictor(card, members: members.map { $0.in8Bits() }, cores: cores) }
 
+    package func answers(to questions: [AskedConversation]) async throws -> [ModelAnswer?] {
+        try await predictions(for: questions.map(codec.prompt))
+    }
+
     /// Answers prompts; an answer does not depend on the other prompts, or on the number of cores.
     ///
     /// - Throws: `CancellationError`, or `JobError` if the weights overflow.
-    package func predictions(for prompts: [String]) async throws -> [Prediction] {
-        var predictions: [Prediction] = []
+    package func predictions(for prompts: [String]) async throws -> [ModelAnswer] {
+        var predictions: [ModelAnswer] = []
         while predictions.count < prompts.count {
             try Task.checkCancellation()
             let block = firstBlock(of: prompts[predictions.count...])
@@ -135,7 +125,7 @@ package struct Predictor: Sendable {
         Blend.sum(try members.map { try $0.logits(of: examples, in: card.output, cores: cores).rows }, weights: card.members.map(\.weight))
     }
 
-    private func predict(_ prompts: [String]) throws -> [Prediction] {
+    private func predict(_ prompts: [String]) throws -> [ModelAnswer] {
         let space = card.output
         let examples = prompts.map { Example(texts: codec.texts(in: $0), target: nil, kind: space.kind, division: space.wordDivision) }
         let parts = try members.map { try $0.logits(of: examples, in: space, cores: cores) }
@@ -144,10 +134,11 @@ package struct Predictor: Sendable {
             let target = space.target(of: logits, for: examples[row])
             var answered = examples[row]
             answered.target = target
-            return Prediction(
-                response: codec.response(for: target, to: prompts[row]),
-                confidence: space.kind == .score ? nil : exp(-space.loss(of: logits, for: answered).value),
-                probabilities: space.probabilities(of: logits), isTruncated: parts.contains { $0.truncated.contains(row) },
+            // Validation rows chose the temperature of the logits, so the probability needs no further calibration.
+            let probability: Double? = space.kind == .score ? nil : exp(-space.loss(of: logits, for: answered).value)
+            return ModelAnswer(
+                response: codec.response(for: target, to: prompts[row]), confidence: probability, probability: probability,
+                probabilities: space.probabilities(of: logits), isInputTruncated: parts.contains { $0.truncated.contains(row) },
                 embedding: parts.lazy.compactMap(\.embeddings).first?[row])
         }
     }
@@ -158,6 +149,18 @@ package struct Predictor: Sendable {
 extension Predictor {
     package static func exists(in folder: URL) -> Bool {
         FileManager.default.fileExists(atPath: folder.appending(path: Card.fileName).path)
+    }
+
+    /// The name of a predictor's folder in an improvement and in an export.
+    package static let folderName = "predictor"
+
+    /// The folder of an export's predictor; nil if it has none.
+    ///
+    /// - Throws: `JobError` if a file is missing or has changed; a lost predictor would otherwise leave the language model to answer.
+    package static func folder(inExport export: URL) throws(JobError) -> URL? {
+        try ExportChecksums.verify(in: export)
+        let folder = export.appendingPathComponent(folderName)
+        return exists(in: folder) ? folder : nil
     }
 
     /// Reads a folder that `save` wrote.

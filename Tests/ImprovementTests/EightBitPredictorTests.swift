@@ -23,7 +23,7 @@ struct EightBitPredictorTests {
         let rounded = exact.in8Bits()
         #expect(exact.roundedArithmetic == nil && rounded.roundedArithmetic == Self.arithmetic)
         #expect(rounded.identity != exact.identity && rounded.in8Bits().identity == rounded.identity)
-        var alone: [Prediction] = []
+        var alone: [ModelAnswer] = []
         for prompt in prompts { alone += try await rounded.predictions(for: [prompt]) }
         #expect(try await rounded.predictions(for: prompts) == alone)
         #expect(try await predictor(cores: 3).in8Bits().predictions(for: prompts.reversed()) == alone.reversed())

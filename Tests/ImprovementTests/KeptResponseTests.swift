@@ -76,11 +76,12 @@ struct KeptResponseTests {
     func finalTest() async throws {
         _ = try await gate(rows: 8, cache: cache)
         let budget = FinalTest.Budget.time(Stopwatch(clock: TickingClock()), deadline: 1_000)
-        let test = FinalTest(improved: answers, weightsHash: weights.weightsHash, start: .unchanged, budget: budget)
-        let measured = try await test.run(known: cache)
+        var test = FinalTest(finalist: Finalist(answers, weightsHash: weights.weightsHash), start: .unchanged, budget: budget, known: cache)
+        let measured = try await test.run()
         // Only a gate records the weights in its episodes.
         #expect(measured.heldOut.filter { $0.origin.weightsHash == weights.weightsHash }.map(\.problem) == Array(problems.prefix(8)))
-        #expect(try await test.run(known: EvaluationCache()).calibration == measured.calibration)
+        test.known = EvaluationCache()
+        #expect(try await test.run().calibration == measured.calibration)
         let kept = await answers.keeping(in: cache, as: weights.weightsHash)
         #expect(measured.after.count == 40 && measured.after.allSatisfy { kept.known($0.problem) == nil })
     }

@@ -212,9 +212,10 @@ struct NoteImprovementTests {
         let environment = RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()))
         func result(afterNotes notes: String, in store: RunStore) async throws -> ImprovementResult {
             try await ProgramHost.with(in: environment) { host in
-                let open = try await Improver(starting: request, host: host) { store }.open
+                let open = try await WeightContender(starting: request, host: host) { store }.open
                 open.record.notedInstruction = open.record.instruction + notes
-                return try await Improver(continuing: open, isResumed: false).finish()
+                open.record.noteEvaluationSeconds = 0
+                return try await Contest(continuing: open).finish(isResumed: false)
             }
         }
         let noted = try await result(afterNotes: "\n\nRules:\n- b for *", in: try scratch.store("noted"))

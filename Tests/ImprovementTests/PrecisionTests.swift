@@ -186,6 +186,17 @@ struct PrecisionTests {
         #expect(message.contains(key) && message.contains("adapter.rank"), "\(message)")
     }
 
+    @Test(
+        "a run that screens the vocabulary or ends loops resumes to the same weights",
+        arguments: [["training.vocabularyTolerance=0.1", "training.screensVocabulary=true"], ["training.endsLoops=true"]])
+    func resumedShortcut(settings: [String]) async throws {
+        var request = Self.run("adapter.rank=2", generations: 2)
+        request.settings += settings
+        let store = try await interrupted(request) { $0 }
+        let resumed = try await RunRequest.resume("last", in: store, environment: environment).summary.weightsHash
+        #expect(try await request.run(in: try scratch.store("whole"), environment: environment).summary.weightsHash == resumed)
+    }
+
     @Test("8-bit weights under an adapter are refused if the base has changed")
     func changedBase() async throws {
         let folder = URL(fileURLWithPath: scratch.path("model")), store = try scratch.store()

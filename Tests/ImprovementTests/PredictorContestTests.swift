@@ -115,13 +115,13 @@ struct PredictorContestTests {
         var both = try request(rows: 48)
         both.model = "seedling"
         both.admitsPredictors = true
-        let beforeSearch = environment(stoppingAt: "Trying cheap models")
+        let beforeSearch = environment(stoppingAt: "Trying predictors")
         let started = Task { [both] in try await both.run(in: store, environment: beforeSearch) }
         await #expect(throws: CancellationError.self) { try await started.value }
         let paths = try FileManager.default.subpathsOfDirectory(atPath: store.folder.path)
         let file = store.folder.appending(path: try #require(paths.first { $0.hasSuffix("record.json") }))
         var record = try JSONDecoder().decode(ImprovementRecord.self, from: Data(contentsOf: file))
-        record.contest = PredictorContest.State(deadline: 0, began: 0)
+        record.contest = PredictorContender.State(deadline: 0, began: 0)
         try JSONEncoder().encode(record).write(to: file)
 
         let afterTrial = environment(stoppingAt: "Tried")
@@ -152,8 +152,9 @@ struct PredictorContestTests {
         let job = try await scratch.job("rows.csv", ["text,label"] + (0..<600).map { "\($0),\($0 % 2 == 0 ? "a" : "b")" }).job
         let answers = GreedyAnswers(family: JobTask(job, verifier: TextVerifier()), policy: ScriptedPolicy(readsAnyText: true))
         let start = FinalTest.Start.last(answers) { for _ in 0..<100 { _ = clock.monotonic() } }
-        let test = FinalTest(improved: answers, weightsHash: "", start: start, budget: .time(watch, deadline: 1), overtime: overtime)
-        #expect(try await test.run(known: EvaluationCache()).before.count == rows)
+        let test = FinalTest(
+            finalist: Finalist(answers, weightsHash: ""), start: start, budget: .time(watch, deadline: 1), overtime: overtime)
+        #expect(try await test.run().before.count == rows)
     }
 
     @Test("an option for a language model is refused if none is trained")
@@ -183,12 +184,12 @@ struct PredictorContestTests {
 
     @Test("the search leaves the language model its least time, and that needs a clear lead to win")
     func rules() {
-        let seconds = [10.0, 50, 100].map { PredictorContest.searchSeconds(limit: 100, leaving: $0).rounded() }
+        let seconds = [10.0, 50, 100].map { PredictorContender.searchSeconds(limit: 100, leaving: $0).rounded() }
         #expect(seconds == [80, 35, 0])
-        #expect(PredictorContest.displaces(lead: 0.02, pValue: 1, n: 50, of: 50))
-        #expect(PredictorContest.displaces(lead: 0.4, pValue: 0.01, n: 32, of: 500))
-        #expect(!PredictorContest.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500))
-        #expect(PredictorContest.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500, isBehindBase: true))
+        #expect(Duel.displaces(lead: 0.02, pValue: 1, n: 50, of: 50))
+        #expect(Duel.displaces(lead: 0.4, pValue: 0.01, n: 32, of: 500))
+        #expect(!Duel.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500))
+        #expect(Duel.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500, isBehindBase: true))
     }
 
     @Test("a gain on three of 75 rows is not proved, and 200 rows would decide")

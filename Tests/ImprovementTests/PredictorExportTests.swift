@@ -36,7 +36,7 @@ struct PredictorExportTests {
         return folder
     }
 
-    private func answers(of export: URL) async throws -> [Prediction] {
+    private func answers(of export: URL) async throws -> [ModelAnswer] {
         let winner = try #require(try environment.winner(named: export.path))
         return try await winner.predictor(cores: environment.cores).predictions(for: ["u m q y y", "a x e"])
     }

@@ -105,7 +105,7 @@ struct PreferredSpeedTests {
             }
             open.record.contest?.speed = .init(tradeoff: .init(chosen: rated(0), best: rated(bestValue), n: 1), replaced: nil)
             open.record.contest?.savedValue = 0
-            let contest = PredictorContest(open: open)
+            let contest = PredictorContender(open)
             let rival = contest.answers(of: right)
             let stays = bestValue == 1
             if name == "language model" {

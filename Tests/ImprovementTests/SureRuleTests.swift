@@ -3,7 +3,7 @@ import Composition
 import Foundation
 import Testing
 
-@testable import Improvement
+@testable import AutodidactRuntime
 
 @Suite("The prompts that a rule of --sure takes for familiar")
 struct SureRuleTests {
@@ -36,7 +36,7 @@ struct SureRuleTests {
     func readInPart(isCut: Bool) throws {
         var rule = try Self.storedRule(on: [Self.chat(turns: 1)])
         rule.threshold = 0.5
-        #expect(rule.isSure(of: RowAnswer(response: "b", probability: 1, isInputTruncated: isCut), to: Self.chat(turns: 1)) == !isCut)
+        #expect(rule.isSure(of: ModelAnswer(response: "b", probability: 1, isInputTruncated: isCut), to: Self.chat(turns: 1)) == !isCut)
     }
 
     @Test("a text well beyond the longest training row is unfamiliar, however much the lengths vary")

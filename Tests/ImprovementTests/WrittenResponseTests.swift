@@ -58,7 +58,7 @@ struct WrittenResponseTests {
     func malformed() {
         let columns = AddedColumns(marksTruncation: true, marksMalformed: true)
         #expect(columns.names == ["response", "confidence", "truncated", "malformed"])
-        #expect(columns.cells(of: RowAnswer(response: "none", isMalformed: true)).last?.text == "true")
+        #expect(columns.cells(of: ModelAnswer(response: "none", isMalformed: true)).last?.text == "true")
     }
 
     @Test("a list that was cut off is measured with the items that apply keeps")

@@ -254,16 +254,42 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         return (unlimited, task.maximumTokens)
     }
 
+    /// The options for all language models of the evaluation.
+    private var engineOptions: ResolvedModel.Options {
+        var options = ResolvedModel.Options(conversation: conversation)
+        options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
+        options.precision = precision
+        return options
+    }
+
+    /// The one or two named models; an improvement stands for its winner, unless the task or an option needs its language model.
+    private func evaluatedModels(takingWinners: Bool, in environment: RunEnvironment) throws -> [NamedModel] {
+        // Without a task, a winner as the first model asks for rows, and any other model takes a built-in task.
+        let hasRows = try task.isFile || task.test != nil || (task.name == nil && environment.winner(named: model) != nil)
+        let isPlain = takingWinners && hasRows && task.harness == nil && !settings.contains { TaskForm.owns($0) }
+        func named(with shared: ResolvedModel.Options) throws -> [NamedModel] {
+            try [model, compare].compactMap(\.self).map { name in
+                var options = shared
+                options.hasOtherNeeds = !isPlain || name == model && (adapter != nil || notes != nil)
+                return try NamedModel(name, for: options, in: environment)
+            }
+        }
+        var models = try named(with: ResolvedModel.Options())
+        // If one side is a language model, the engine's options are meant for that alone.
+        if engineOptions.needsLanguageModel && models.allSatisfy({ $0.winner != nil }) { models = try named(with: engineOptions) }
+        if uses8BitEncoders && models.allSatisfy({ $0.winner == nil }) { throw Winner.refusalOf8BitEncoders }
+        return models
+    }
+
     /// Opens the named models; `models` are the language models among them.
     private func policies(
-        _ named: [EvaluatedModel], resolved models: [ResolvedModel], on rows: EvaluatedTask, backend: BackendSettings,
+        _ named: [NamedModel], resolved models: [ResolvedModel], on rows: EvaluatedTask, backend: BackendSettings,
         keeping answers: KeptAnswers?, host: ProgramHost
     ) async throws -> [MeasuredPolicy] {
         let names = models.map(\.base)
         if let first = names.first, names.allSatisfy({ $0.url != nil }) { try precision?.checkIsExact(forRemote: first.name) }
         try host.environment.checkKeys(for: names)
-        var options = ResolvedModel.Options(conversation: conversation)
-        options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
+        var options = engineOptions
         options.precision = try precision ?? adapter.map { try Precision(testedWithAdapter: $0) }
         var measured: [MeasuredPolicy] = []
         var remaining = models

@@ -23,7 +23,7 @@ struct EvaluatedTask {
     ///   - adapter: The exported adapter of the first model.
     ///   - settings: The assignments of the evaluation, which may name rewards.
     init(
-        _ request: TaskRequest, for models: [EvaluatedModel], adapter: TrainedResult?, settings: [String], overlong: OverlongRule,
+        _ request: TaskRequest, for models: [NamedModel], adapter: TrainedResult?, settings: [String], overlong: OverlongRule,
         host: ProgramHost
     ) async throws {
         let firstCard = try adapter == nil ? models[0].card : adapter?.card()
@@ -107,7 +107,7 @@ struct EvaluatedTask {
     }
 
     /// The request, with a run's own built-in task if it names none.
-    private static func request(_ given: TaskRequest, of model: EvaluatedModel) throws(BadInput) -> TaskRequest {
+    private static func request(_ given: TaskRequest, of model: NamedModel) throws(BadInput) -> TaskRequest {
         let stored = model.result?.run
         guard given.name == nil, stored != nil || model.winner != nil else { return given }
         guard let run = stored, run.manifest.taskFile == nil else {

@@ -31,7 +31,7 @@ public struct JudgeCard: Sendable, Hashable, Codable, VersionedFile {
 
     /// The name of the file in a model's folder.
     public static let fileName = "autodidact-judge.json"
-    static let currentFormat = 1
+    package static let currentFormat = 1
 
     /// The card of a run's incumbent, or of one of its companions; nil if that is no judge.
     package init?(of run: RunOverview, companion: Companion? = nil, in store: RunStore) throws {

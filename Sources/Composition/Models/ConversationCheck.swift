@@ -63,11 +63,6 @@ extension ConversationEncoder {
     }
 }
 
-extension Policy {
-    /// Whether a prompt ends with the user's own text, so that a response would run into it.
-    package func hasPlainPrompts() throws -> Bool { try prompt(for: "1").last == encode("1").last }
-}
-
 extension TaskFile {
     /// Whether the file is gone or has changed.
     package func isLost() throws -> Bool {

@@ -5,8 +5,6 @@ import Texts
 
 /// The labels, fields and values of `--probabilities`, for `apply` and `eval`.
 package enum LabelProbabilities {
-    private static let questionsAtOnce = 128
-
     /// The name of the field that holds a label's probability.
     package static func field(of label: String) -> String { "probability_" + label }
 
@@ -28,21 +26,8 @@ package enum LabelProbabilities {
 
     /// The probabilities of a model's labels for each question; nil if its prompt leaves no room for the longest label.
     package static func values(of labels: [String], for questions: [Question], by policy: any Policy) async throws -> [[Double]?] {
-        let prompts: [[TokenID]] = try questions.map { try policy.prompt(asking: $0) }
-        if let predicting = policy as? PredictorPolicy {
-            let predictions = try await predicting.predictor.predictions(for: prompts.map { predicting.decode($0) })
-            return predictions.map { $0.probabilities }
-        }
-        let lengths: [Int] = try labels.map { try policy.turn(saying: $0).count }
-        let room = policy.contextLength - (lengths.max() ?? 0)
-        let fitting: [Int] = prompts.indices.filter { prompts[$0].count <= room }
-        var found = [[Double]?](repeating: nil, count: prompts.count)
-        for start in stride(from: 0, to: fitting.count, by: questionsAtOnce) {
-            try Task.checkCancellation()
-            let block = Array(fitting[start...].prefix(questionsAtOnce))
-            let scored = try await Decoding.probabilities(of: labels, after: block.map { prompts[$0] }, by: policy)
-            for (index, probabilities) in zip(block, scored) { found[index] = probabilities }
-        }
-        return found
+        guard let predicting = policy as? PredictorPolicy else { return try await policy.probabilities(ofLabels: labels, for: questions) }
+        let prompts: [String] = try questions.map { policy.decode(try policy.prompt(asking: $0)) }
+        return try await predicting.predictor.predictions(for: prompts).map(\.probabilities)
     }
 }

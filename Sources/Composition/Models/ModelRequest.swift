@@ -84,6 +84,8 @@ public struct ModelRequest: Sendable, Hashable, Codable {
 
     /// Loads the incumbent of a stored run, with the run's conversation format and instruction.
     ///
+    /// If a predictor has won the improvement, this is the language model that lost, and a note says so. `ImprovedModel` opens the winner.
+    ///
     /// ```swift
     /// let policy = try await ModelRequest.open(run: "last", in: store)
     /// print(await policy.weightsHash)
@@ -96,7 +98,9 @@ public struct ModelRequest: Sendable, Hashable, Codable {
     public static func open(
         run: String, in store: RunStore, precision: Precision? = nil, environment: RunEnvironment = RunEnvironment()
     ) async throws -> EmbeddedPolicy {
-        let run = try store.run(named: run)
+        let name = run
+        let run = try store.run(named: name)
+        try environment.with(store).noteWinner(of: name, prefersRuns: true)
         let manifest = run.manifest
         if manifest.isTrainedElsewhere {
             throw BadInput("run \(run.id) was trained at a service, which keeps its weights; export the model, and open its folder")

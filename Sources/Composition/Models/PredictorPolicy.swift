@@ -11,7 +11,7 @@ import Texts
 package struct PredictorPolicy: ConstrainedPolicy {
     package let predictor: Predictor
     /// The predictions that the caller has already, by their prompts.
-    package var known: [String: Prediction] = [:]
+    package var known: [String: ModelAnswer] = [:]
     /// The system messages that were not part of the prompts from which the predictor learned.
     private let sharedMessages: [String]
 
@@ -44,7 +44,7 @@ package struct PredictorPolicy: ConstrainedPolicy {
     package func sample(_ requests: [SamplingRequest], options: SamplingOptions) async throws -> [[Completion]] {
         let prompts: [String] = requests.map { decode($0.prompt) }
         var computed = try await predictor.predictions(for: prompts.filter { known[$0] == nil })[...]
-        let predictions: [Prediction] = prompts.map { known[$0] ?? computed.removeFirst() }
+        let predictions: [ModelAnswer] = prompts.map { known[$0] ?? computed.removeFirst() }
         return zip(requests, predictions).map { request, prediction in Array(repeating: completion(of: prediction), count: request.count) }
     }
 
@@ -59,7 +59,7 @@ package struct PredictorPolicy: ConstrainedPolicy {
         throw BadInput("the \(name) cannot score given texts; name a language model")
     }
 
-    private func completion(of prediction: Prediction) -> Completion {
+    private func completion(of prediction: ModelAnswer) -> Completion {
         let tokens = encode(prediction.response) + [Self.end]
         let zeros = [Float](repeating: 0, count: tokens.count)
         var values: [Float] = []

@@ -32,6 +32,15 @@ package struct ResolvedModel: Sendable {
         package var notebook: Notebook?
         /// A critic of the run, whose weights are read in place of the incumbent's.
         var critic: Companion?
+        /// Whether the command does something else that a predictor cannot, such as running a solver or learning.
+        package var hasOtherNeeds = false
+
+        /// Whether only a language model can follow these options, so that it answers even if a predictor has won.
+        package var needsLanguageModel: Bool {
+            let setsPrompt = conversation != ConversationFormat.automatic || !keepsRunFormat || notebook != nil
+            let setsWeights = adapter != nil || weights != .frozen || precision != nil
+            return setsPrompt || setsWeights || hasOtherNeeds
+        }
 
         package init(conversation: String = ConversationFormat.automatic) { self.conversation = conversation }
     }

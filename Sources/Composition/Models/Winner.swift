@@ -31,7 +31,6 @@ package struct Winner: Sendable {
     /// The run of the language model if it is in the store; nil for an export.
     var storedRunID: String? { if case .stored = source { runID } else { nil } }
 
-    static let folderName = "predictor"
     /// The name of its card in an export whose `README.md` is the language model's.
     private static let cardName = "PREDICTOR.md"
 
@@ -39,7 +38,7 @@ package struct Winner: Sendable {
     package static let cardSection = """
         ## The predictor in this folder
 
-        The improvement chose the predictor in `\(Winner.folderName)` over this language model, so `apply`, `eval` and `serve` answer \
+        The improvement chose the predictor in `\(Predictor.folderName)` over this language model, so `apply`, `eval` and `serve` answer \
         with that. Its figures are in `\(Winner.cardName)`. Programs that load this folder get the language model.
         """
 
@@ -60,10 +59,7 @@ package struct Winner: Sendable {
 
     /// The predictor of an exported folder; nil if it has none.
     init?(exportedTo url: URL) throws {
-        let place = url.appendingPathComponent(Self.folderName)
-        // A lost predictor would otherwise leave the language model to answer.
-        try ExportChecksums.verify(in: url)
-        guard Predictor.exists(in: place) else { return nil }
+        guard let place = try Predictor.folder(inExport: url) else { return nil }
         guard let export = try TrainedResult(exportedTo: url), let read = try export.card() else {
             throw BadInput(
                 "'\(url.path.shown)' has a predictor without its \(JobCard.fileName) or \(RowDigests.fileName); export the model again")
@@ -121,17 +117,17 @@ package struct Winner: Sendable {
         let disk = SystemDisk()
         let opened = try predictor(cores: cores)
         try disk.createDirectory(url)
-        try opened.save(to: url.appendingPathComponent(Self.folderName))
+        try opened.save(to: url.appendingPathComponent(Predictor.folderName))
         let modelRows = try RowDigests.load(from: url)?.rows ?? KnownRows()
         try RowDigests(rows: modelRows.merging(try knownRows())).save(in: url)
         if runID == nil { try card.portable.save(in: url) }
-        try ExportChecksums.write(in: url, files: [JobCard.fileName], predictor: Self.folderName)
+        try ExportChecksums.write(in: url, files: [JobCard.fileName], predictor: Predictor.folderName)
         var evidence = "The improvement was not finished, so no test has measured it."
         if case .stored(let stored) = source, let result = stored.result { evidence = result.cardSection }
         let text = """
             # The \(opened.name) of improvement \(improvement)
 
-            It is in `\(Self.folderName)`. Give the folder that holds this file to Autodidact's `apply`, `eval` or `serve`.
+            It is in `\(Predictor.folderName)`. Give the folder that holds this file to Autodidact's `apply`, `eval` or `serve`.
 
             \(Self.pythonAdvice(for: opened))\(Self.caveat(removesTemplate: header.columns.template?.isRemoved == true))
 
@@ -154,7 +150,7 @@ package struct Winner: Sendable {
 
     /// The paragraphs of a card on loading its encoders in Python; empty if it has none.
     private static func pythonAdvice(for predictor: Predictor) -> String {
-        let items: [String] = predictor.pythonClasses.map { "- `\(folderName)/\($0.folder)` with `\($0.name)`" }
+        let items: [String] = predictor.pythonClasses.map { "- `\(Predictor.folderName)/\($0.folder)` with `\($0.name)`" }
         if items.isEmpty { return "" }
         return """
             In Python, load:

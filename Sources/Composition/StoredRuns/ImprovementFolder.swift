@@ -15,9 +15,9 @@ package struct ImprovementFolder: Sendable {
     package var notesFile: URL { url.appendingPathComponent("notes.md") }
     package var reportFile: URL { url.appendingPathComponent("report.html") }
     /// The best predictor so far; the folder exists only while a predictor answers for the improvement.
-    package var predictorFolder: URL { url.appendingPathComponent(Winner.folderName) }
+    package var predictorFolder: URL { url.appendingPathComponent(Predictor.folderName) }
     /// The best predictor from before self-training, which is kept only until the final test.
-    package var givenPredictorFolder: URL { url.appendingPathComponent(Winner.folderName + "-given") }
+    package var givenPredictorFolder: URL { url.appendingPathComponent(Predictor.folderName + "-given") }
     package var hasPredictor: Bool { Predictor.exists(in: predictorFolder) }
 
     static let jobName = "task.job"

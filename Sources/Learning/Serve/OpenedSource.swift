@@ -115,14 +115,7 @@ extension ServeRequest {
 
     /// Reads the weights of a local model; an endpoint is connected to later.
     fileprivate func backend(of model: ResolvedModel, environment: RunEnvironment, storeOption: String) throws -> OpenedSource.Backend {
-        var options = ResolvedModel.Options(conversation: conversation ?? ConversationFormat.automatic)
-        options.keepsRunFormat = conversation == nil
-        options.precision = learning == nil ? precision : .exact
-        if case .model(_, let adapter, let weights) = source {
-            options.adapter = adapter
-            if model.run == nil { options.weights = weights }
-        }
-        if uses8BitWeights { options.weights = .frozenIn8Bits }
+        let options = modelOptions(forRun: model.run != nil)
         if let run = model.run {
             if options.adapter != nil || !adapters.isEmpty {
                 throw BadInput("--adapter needs the model that it belongs to, and '\(run.id)' is a run")

@@ -9,22 +9,31 @@ import Tensors
 import Texts
 
 extension ServeRequest {
+    /// The options with which the source is opened; a run has its own form of weights.
+    func modelOptions(forRun isRun: Bool = false) -> ResolvedModel.Options {
+        var options = ResolvedModel.Options(conversation: conversation ?? ConversationFormat.automatic)
+        options.keepsRunFormat = conversation == nil
+        options.precision = learning == nil ? precision : .exact
+        if case .model(_, let adapter, let weights) = source {
+            options.adapter = adapter
+            if !isRun { options.weights = weights }
+        }
+        if uses8BitWeights { options.weights = .frozenIn8Bits }
+        let changesAnswers = learning != nil || solver != nil || attempts != AttemptRequest() || notes != nil || !adapters.isEmpty
+        let setsEngine = !backendSettings.isEmpty || limits.context != nil || limits.sequences != nil
+        options.hasOtherNeeds = changesAnswers || setsEngine
+        return options
+    }
+
     /// The predictor that the source names; nil if it has none, or if an option needs the language model.
     ///
     /// - Throws: `BadInput` if an option needs a language model, and the source has only a predictor.
     func winner(in environment: RunEnvironment) throws -> Winner? {
-        var needs: [Bool] = [learning != nil, solver != nil, attempts != AttemptRequest(), notes != nil, conversation != nil]
-        needs += [precision != nil, uses8BitWeights, !adapters.isEmpty, !backendSettings.isEmpty]
-        needs += [limits.context != nil, limits.sequences != nil]
-        let meant: String
-        var prefersRuns = true
-        switch source {
-        case .model(let name, let adapter, let weights):
-            meant = name
-            prefersRuns = false
-            needs += [adapter != nil, weights != .frozen]
-        case .run(let name), .runOrModel(let name): meant = name
-        }
+        let (meant, prefersRuns): (String, Bool) =
+            switch source {
+            case .model(let name, _, _): (name, false)
+            case .run(let name), .runOrModel(let name): (name, true)
+            }
         let found: Winner?
         do {
             found = try environment.winner(named: meant, prefersRuns: prefersRuns)
@@ -32,7 +41,7 @@ extension ServeRequest {
             // `OpenedSource` tries the name as a model's, and else reports this error.
             return nil
         }
-        guard found != nil, needs.contains(true) else { return found }
+        guard found != nil, modelOptions().needsLanguageModel else { return found }
         // `OpenedSource` replaces these names by a run's id, which has no winner.
         if meant == "last" || source == .run(meant) {
             _ = try environment.result(named: meant, prefersRuns: prefersRuns)
@@ -46,12 +55,7 @@ extension PredictorPolicy {
     /// The predictor of a job, for a server that queues at most `waiting` prompts.
     func served(waiting: Int, job: Job.Header) -> ServedPredictor {
         ServedPredictor(labels: predictor.codec.names, waiting: waiting, limit: job.columns.template?.limit) { conversations in
-            let prompts: [String] = conversations.map { self.decode(self.prompt(of: $0)) }
-            return try await self.predictor.predictions(for: prompts).map {
-                ServedPrediction(
-                    response: $0.response, confidence: $0.confidence, probabilities: $0.probabilities ?? [],
-                    isInputTruncated: $0.isTruncated)
-            }
+            try await self.predictor.predictions(for: conversations.map { self.decode(self.prompt(of: $0)) })
         }
     }
 }

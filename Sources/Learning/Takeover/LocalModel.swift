@@ -57,13 +57,8 @@ struct LocalModel: Sendable {
     func served(as identifier: String, waiting: Int, host: ProgramHost) throws -> Cascade.Model {
         let job = model.card.job
         let verifier = try host.verifier(of: job.kind, database: nil)
-        let answers = ServedPredictor(labels: [], waiting: waiting, limit: (origin?.job ?? job).columns.template?.limit) { questions in
-            try await model.answers(to: questions).map { answer in
-                var prediction = ServedPrediction(
-                    response: answer.response, confidence: answer.confidence, probabilities: [], isInputTruncated: false)
-                prediction.isSure = answer.isSure
-                return prediction
-            }
+        let answers = ServedPredictor(labels: [], waiting: waiting, limit: (origin?.job ?? job).columns.template?.limit) {
+            try await model.answers(to: $0)
         }
         if job.isLog != true {
             host.environment.notify("note: the promise is about your own answers and not the fallback's, so no answer is audited")

@@ -2,34 +2,16 @@ package import Autodidact
 import Foundation
 import Texts
 
-/// The whole answer of a model with a task head.
-package struct ServedPrediction: Sendable {
-    let response: String
-    let confidence: Double?
-    /// The probability of each of the predictor's labels; empty if it has none.
-    let probabilities: [Double]
-    let isInputTruncated: Bool
-    /// Whether it passes a certified threshold.
-    package var isSure = false
-
-    package init(response: String, confidence: Double?, probabilities: [Double], isInputTruncated: Bool) {
-        self.response = response
-        self.confidence = confidence
-        self.probabilities = probabilities
-        self.isInputTruncated = isInputTruncated
-    }
-}
-
 /// A model with a task head behind the API; requests that arrive while it computes share its next batch.
 ///
 /// A response counts as one token, whose alternatives in `top_logprobs` are the labels.
 package actor ServedPredictor {
     /// Returns one prediction for each conversation.
-    package typealias Predict = @Sendable ([AskedConversation]) async throws -> [ServedPrediction]
+    package typealias Predict = @Sendable ([AskedConversation]) async throws -> [ModelAnswer]
 
     private struct Waiter {
         let conversations: [AskedConversation]
-        let continuation: CheckedContinuation<[ServedPrediction], any Error>
+        let continuation: CheckedContinuation<[ModelAnswer], any Error>
     }
 
     /// The most prompts that may be queued.
@@ -64,7 +46,7 @@ package actor ServedPredictor {
     func answer(_ plan: CompletionPlan) async throws -> StartedAnswer {
         let asked = plan.asked
         let found = try await predictions(for: asked.prompts.compactMap(\.asConversation))
-        if asked.returnsProbabilities, found.contains(where: \.probabilities.isEmpty) { throw APIError.noLabels }
+        if asked.returnsProbabilities, found.contains(where: { $0.probabilities == nil }) { throw APIError.noLabels }
         let listsLabels = asked.returnsProbabilities || asked.alternatives != nil
         let (events, continuation) = AsyncStream.makeStream(of: GenerationEvent.self)
         var started = StartedAnswer(ticket: GenerationTicket(events: events) {})
@@ -72,7 +54,7 @@ package actor ServedPredictor {
         for (index, prediction) in found.enumerated() {
             try Self.check(prediction.response, fits: asked)
             let reason = ending(of: prediction.response, within: asked.maximumTokens) ?? .endOfText
-            let chances = prediction.probabilities
+            let chances = prediction.probabilities ?? []
             let likeliest = chances.indices.sorted { chances[$0] > chances[$1] }.prefix(asked.alternatives ?? 0)
             let token = GeneratedToken(
                 TokenID(labels.count + index), logprob: prediction.confidence.map { Float(log($0)) },
@@ -90,11 +72,11 @@ package actor ServedPredictor {
         return started
     }
 
-    private func members(of prediction: ServedPrediction, withProbabilities: Bool) -> [String: JSONNode] {
+    private func members(of prediction: ModelAnswer, withProbabilities: Bool) -> [String: JSONNode] {
         var members: [String: JSONNode] = ["input_truncated": .bool(prediction.isInputTruncated)]
         members["confidence"] = prediction.confidence.flatMap { JSONNode(number: String($0)) }
-        guard withProbabilities, !prediction.probabilities.isEmpty else { return members }
-        members["probabilities"] = JSONNode.probabilities(prediction.probabilities, of: labels)
+        guard withProbabilities, let probabilities = prediction.probabilities else { return members }
+        members["probabilities"] = JSONNode.probabilities(probabilities, of: labels)
         return members
     }
 
@@ -110,7 +92,7 @@ package actor ServedPredictor {
     /// Answers conversations in the next batch.
     ///
     /// - Throws: `GenerationRefusal.busy`, or an error of the model.
-    func predictions(for conversations: [AskedConversation]) async throws -> [ServedPrediction] {
+    func predictions(for conversations: [AskedConversation]) async throws -> [ModelAnswer] {
         guard queue.reduce(conversations.count, { $0 + $1.conversations.count }) <= waiting else { throw GenerationRefusal.busy }
         if !isComputing {
             isComputing = true

@@ -44,7 +44,7 @@ package final class Cascade: Sendable {
     struct Candidate: Sendable {
         let model: Model
         let question: AskedConversation
-        let prediction: ServedPrediction
+        let prediction: ModelAnswer
         /// Whether the request has the small token limit of the model's log, so that a reply which ends there is a whole label.
         let hasLoggedLimit: Bool
         /// Nil if the answer does not fit the request's token limit.
@@ -180,7 +180,7 @@ package final class Cascade: Sendable {
         guard let inquiry = asked.conversation.map({ Inquiry($0, format: asked.format.schema) }), asked.takesGivenText,
             !asked.returnsTokenIDs, let question = model.question(inquiry)
         else { return routing(.otherJob) }
-        let prediction: ServedPrediction
+        let prediction: ModelAnswer
         do { prediction = try await model.answers.predictions(for: [question])[0] } catch {
             if !(error is GenerationRefusal), !state.withLock({ exchange(&$0.hasFailed, with: true) }) {
                 tell("warning: the local model failed, so the fallback answers: \(error)")

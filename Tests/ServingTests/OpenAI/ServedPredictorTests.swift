@@ -10,7 +10,7 @@ import Texts
 struct ServedPredictorTests {
     private let predictor = ServedPredictor(labels: ["cold", "warm"], waiting: 4) { conversations in
         conversations.map {
-            ServedPrediction(response: $0.transcript, confidence: 0.75, probabilities: [0.25, 0.75], isInputTruncated: true)
+            ModelAnswer(response: $0.transcript, confidence: 0.75, probabilities: [0.25, 0.75], isInputTruncated: true)
         }
     }
 

@@ -1,12 +1,9 @@
-import Autodidact
 package import Foundation
 import LanguageModel
-import Reports
-import RunStore
 import Texts
 
 /// A JSON file of ours in a store or an exported folder, with the number of its format in the field `format`.
-protocol VersionedFile: Codable {
+package protocol VersionedFile: Codable {
     static var fileName: String { get }
     static var currentFormat: Int { get }
     /// The highest format that is read; only files that need it have a higher one than `currentFormat`.
@@ -22,13 +19,14 @@ package struct CardSource: Sendable {
     /// The texts by their keys; nil for a folder.
     fileprivate let metadata: [String: String]?
 
-    init(_ url: URL) throws {
+    package init(_ url: URL) throws {
         self.url = url
-        guard url.pathExtension.lowercased() == "gguf", SystemDisk().exists(url), !ModelShelf.isFolder(url) else {
+        let files = FileManager.default
+        guard url.pathExtension.lowercased() == "gguf", files.fileExists(atPath: url.path), !files.fileExists(atPath: url.path + "/") else {
             metadata = nil
             return
         }
-        let keys = [RowDigests.metadataKey, JobCard.metadataKey, JudgeCard.metadataKey]
+        let keys = ["rows", "job", "judge"].map { "autodidact.\($0).json" }
         do { metadata = try GGUFConversion.texts(keys, in: url) } catch { throw BadInput("\(error)") }
     }
 }
@@ -38,13 +36,13 @@ private struct FormatField: Decodable {
 }
 
 extension VersionedFile {
-    static var highestFormat: Int { currentFormat }
+    package static var highestFormat: Int { currentFormat }
 
     /// The key under which a GGUF file holds it, such as `autodidact.rows.json`.
-    static var metadataKey: String { fileName.replacing("-", with: ".") }
+    package static var metadataKey: String { fileName.replacing("-", with: ".") }
 
     /// The file's text in a folder or a GGUF file; nil if that has none.
-    static func text(in source: CardSource) throws -> String? {
+    package static func text(in source: CardSource) throws -> String? {
         if let metadata = source.metadata { return metadata[metadataKey] }
         let path = source.url.appendingPathComponent(fileName).path
         return FileManager.default.fileExists(atPath: path) ? try InputFile(path, kind: "file").text(most: 256 << 20) : nil
@@ -53,10 +51,10 @@ extension VersionedFile {
     /// Reads the file in a folder or a GGUF file; nil if that has none.
     ///
     /// - Throws: `BadInput` if it is damaged or of a later format.
-    static func load(from folder: URL) throws -> Self? { try load(from: try CardSource(folder)) }
+    package static func load(from folder: URL) throws -> Self? { try load(from: try CardSource(folder)) }
 
     /// The same for a source that is open already.
-    static func load(from source: CardSource) throws -> Self? {
+    package static func load(from source: CardSource) throws -> Self? {
         let folder = source.url
         let path = folder.appendingPathComponent(fileName).path
         guard let data = try text(in: source).map({ Data($0.utf8) }) else { return nil }
@@ -71,11 +69,7 @@ extension VersionedFile {
         }
     }
 
-    static func damage(in folder: URL) -> BadInput {
+    package static func damage(in folder: URL) -> BadInput {
         BadInput("\(folder.appendingPathComponent(fileName).path.shown) is damaged; export the model again, or restore a backup")
-    }
-
-    func save(in folder: URL) throws {
-        try SystemDisk().writeAtomically(Data((try jsonText(self) + "\n").utf8), to: folder.appendingPathComponent(Self.fileName))
     }
 }

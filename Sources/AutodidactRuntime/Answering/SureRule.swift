@@ -41,8 +41,20 @@ package struct SureRule: Sendable, Hashable, Codable {
             + "counted near duplicates; to certify anew, run improve --sure on the file again, without --from"
     }
 
+    /// Whether a model is sure of its answer to a question.
+    package func isSure(of answer: ModelAnswer, to question: AskedConversation) -> Bool {
+        guard let threshold, let probability = probability(of: answer, to: question) else { return false }
+        return probability >= threshold
+    }
+
+    /// The probability that is compared with the threshold; nil if the answer is never sure.
+    package func probability(of answer: ModelAnswer, to question: AskedConversation) -> Double? {
+        guard !answer.isTruncated, !answer.isInputTruncated, !answer.isMalformed else { return nil }
+        return isFamiliar(question, answeredWith: answer.response, embedding: answer.embedding) ? answer.probability : nil
+    }
+
     /// Whether a question, with its response and its embedding, is like the rows of the job.
-    package func isFamiliar(_ question: AskedConversation, answeredWith response: String, embedding: [Float]?) -> Bool {
+    func isFamiliar(_ question: AskedConversation, answeredWith response: String, embedding: [Float]?) -> Bool {
         admits(question, answeredWith: response) && meaning?.admits(embedding ?? []) != false
     }
 
@@ -59,6 +71,17 @@ package struct SureRule: Sendable, Hashable, Codable {
 
     /// The messages of the user in a question.
     private static func turns(of question: AskedConversation) -> Int { question.turns.count { $0.speaker == .user } }
+}
+
+extension Answering {
+    /// The answer to each question that is not absent, marked as sure if it passes the rule.
+    package func answers(toPresent questions: [AskedConversation?], markedBy rule: SureRule?) async throws -> [ModelAnswer?] {
+        zip(questions, try await answers(toPresent: questions)).map { question, answer in
+            guard let rule, let question, var marked = answer else { return answer }
+            marked.isSure = rule.isSure(of: marked, to: question)
+            return marked
+        }
+    }
 }
 
 /// Detects prompts that are unlike the training rows, on which a model's confidence means little.

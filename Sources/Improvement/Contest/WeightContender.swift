@@ -13,8 +13,8 @@ import TaskLibrary
 import Tensors
 import Texts
 
-/// An improvement by training: it runs one planned stage after another, and then tests the result.
-final class Improver {
+/// A language model with better weights: it runs one planned stage after another, and then challenges the best predictor.
+final class WeightContender: Contender {
     let open: OpenImprovement
     private let model: StageModel
     private var planner: StagePlanner
@@ -22,17 +22,31 @@ final class Improver {
     private let evaluations = EvaluationCache()
     /// The encoder with which rows were chosen; nil after a resumption, when the stage opens it anew.
     private var encoder: LabelEncoder?
-    /// The encoders of the predictors; nil after their search, and after a resumption, when it fetches them anew.
-    private var sources: [EncoderSource]?
+    /// The encoders that a new improvement has fetched for its predictors, until their search takes them.
+    var encoders: [EncoderSource]?
+    /// The frequency penalty with which the language model is tested; nil for none.
+    private var penalty: Float?
     /// The time of the baselines if predictors compete; it would otherwise use up the gates' share of the shorter limit.
     private var baselineSeconds = 0.0
 
+    /// The share of the time limit for all evaluation; the test gets whatever the gates have left of it.
+    private static let evaluationShare = 0.19
+    /// The most of the test's time that goes into the duel with the predictor, and into the choice of a frequency penalty.
+    private static let duelShare = 0.4, penaltyShare = 0.25
+    /// The share of the limit that is added if the language model wins a duel, since little time was kept back for its test.
+    private static let winnersExtension = 0.1
+    /// The share by which the limit may be exceeded, so that a slow base model answers enough rows to prove a gain.
+    private static let tolerance = 0.08
+
     private var record: ImprovementRecord { open.record }
+    private var predictors: PredictorContender { PredictorContender(open) }
+    /// The answers of the language model, with whatever weights it holds.
+    private var trained: GreedyAnswers { GreedyAnswers(family: open.task.family, policy: model.trained.policy) }
     private var environment: RunEnvironment { open.environment }
     /// The stages that trained; notes may have come before them.
     private var stages: [ImprovementRecord.Stage] { record.stages.filter { !$0.summary.writesNotes } }
     /// The run with the best weights so far; nil before the first stage has ended.
-    private var bestRunID: String? { (stages.last(where: \.summary.isPromoted) ?? stages.first)?.summary.runID }
+    var runID: String? { (stages.last(where: \.summary.isPromoted) ?? stages.first)?.summary.runID }
 
     /// Prepares a new improvement.
     ///
@@ -73,9 +87,9 @@ final class Improver {
                     + "and be tested on this machine; give it at least --time \(enough), or \(cheaper)")
         }
         if let named {
-            sources = named
+            encoders = named
         } else {
-            sources = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
+            encoders = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
         }
         open = try OpenImprovement(
             request, of: prepared, opened: chosen.task, model: model.trained.model, maximumTokens: chosen.tokenLimit, in: try openStore(),
@@ -87,8 +101,8 @@ final class Improver {
         }
         if isContested {
             let now = watch.seconds
-            let seconds = PredictorContest.searchSeconds(limit: request.seconds, leaving: least)
-            open.record.contest = PredictorContest.State(deadline: now + seconds, began: now, allowsTrial: true)
+            let seconds = PredictorContender.searchSeconds(limit: request.seconds, leaving: least)
+            open.record.contest = PredictorContender.State(deadline: now + seconds, began: now, allowsTrial: true)
         }
         try open.save()
     }
@@ -121,22 +135,19 @@ final class Improver {
         record.header.kind == .text && record.header.harness == nil && !open.job.job.hasTools && model.trained.policy is EmbeddedPolicy
     }
 
-    /// Runs the remaining stages and the test, and writes the report.
-    func finish() async throws -> ImprovementResult {
-        try await PredictorContest(open: open).search(with: sources.take())
+    func learn() async throws -> String {
         if let taken = record.contest?.seconds { planner.limit = max(planner.leastLimit(spent: 0), record.request.seconds - taken) }
         let earlier = evaluationSeconds
-        let baselines = open.baselines()
+        open.baselines()
         if record.contest != nil { baselineSeconds = evaluationSeconds - earlier }
         planner.earlier = record.stages.map(\.summary).filter(\.writesNotes)
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
         planner.endsLoops = mayLoop
         planner.overrides = model.overrides
-        if let runID = bestRunID ?? open.start?.run?.id { try await storedAnswers(of: runID).recall() }
+        if let runID = runID ?? open.start?.run?.id { try await storedAnswers(of: runID).recall() }
         try await judgeTrial()
-        let ending = try await open.runStages(plan: nextStage, run: run)
-        return try open.conclude(with: try await test(beside: baselines, ending: ending))
+        return try await open.runStages(plan: nextStage, run: run)
     }
 
     /// The held-out answers of a run's final weights, as they are kept for a resumption and for `--from`.
@@ -179,14 +190,23 @@ final class Improver {
         let began = open.watch.seconds
         let weights = try open.store.incumbent(of: stage.runID)
         try await model.trained.policy.restore(weights)
-        let trained = GreedyAnswers(family: open.task.family, policy: model.trained.policy)
         let kept = await trained.keeping(in: evaluations, as: weights.weightsHash)
-        // A service may answer differently each time, so the next gate asks it anew.
-        let (isCatchingUp, answers) = try await PredictorContest(open: open, evaluations: evaluations).judge(
-            trained.policy is EmbeddedPolicy ? kept : trained, after: stage, known: kept.known, seconds: trial.seconds / 4)
+        var isCatchingUp = true
+        if let leader = try predictors.best().map({ Finalist($0, in: open) }) {
+            // A service may answer differently each time, so the next gate asks it anew.
+            let answers = trained.policy is EmbeddedPolicy ? kept : trained
+            let duel = try await Duel(answers, known: kept.known, against: leader, seconds: trial.seconds / 4, cache: evaluations, in: open)
+            let (reached, target) = (duel.scoring.value(of: duel.challenger), duel.scoring.value(of: duel.leader))
+            isCatchingUp = BriefTrial.isCatchingUp(
+                start: stage.measured?.before ?? stage.before, reached: reached, predictor: target, pValue: duel.comparison.pValue)
+            environment.notify(
+                "After a brief trial, the language model has \(duel.scoring.text(of: reached)) and the \(leader.name) "
+                    + "\(duel.scoring.text(of: target)) on \(counted(duel.challenger.count, "held-out row")), "
+                    + "so training \(isCatchingUp ? "goes on" : "ends").")
+            // No gate follows, so the final comparison can go on from a service's answers too.
+            if !isCatchingUp, let state = kept.kept?.state { evaluations.keep(judged: duel.challenger, of: state) }
+        }
         open.record.contest?.briefTrial?.isCatchingUp = isCatchingUp
-        // No gate follows, so the final comparison can go on from a service's answers too.
-        if !isCatchingUp, let state = kept.kept?.state { evaluations.keep(judged: answers, of: state) }
         open.record.evaluationSeconds += open.watch.seconds - began
         try open.save()
     }
@@ -229,7 +249,7 @@ final class Improver {
             secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences))
         try folder.removeCheckpoints()
         try await judgeTrial()
-        try await storedAnswers(of: bestRunID ?? runID).save()
+        try await storedAnswers(of: self.runID ?? runID).save()
     }
 
     // MARK: The test
@@ -247,73 +267,93 @@ final class Improver {
         return labels == record.header.labels ? nil : GreedyAnswers(family: family, policy: model.trained.policy)
     }
 
-    private func test(beside baselines: Baselines, ending: String) async throws -> ImprovementResult {
-        let began = open.watch.seconds
-        guard let runID = bestRunID else { preconditionFailure("no stage has ended before the test") }
+    func test(challenging leader: FinalTest?, began: Double) async throws -> FinalTest? {
+        guard let runID else { preconditionFailure("no stage has ended before the test") }
         let weights = try open.store.incumbent(of: runID)
-        let policy = model.trained.policy
-        let improved = GreedyAnswers(family: open.task.family, policy: policy)
-        // Time that no stage has used goes to the test, up to evaluation's fifth of the whole.
+        let ownStart = open.earlierWinner == nil ? try await startAsItAnswers() : nil
         let limit = record.request.seconds
-        let contest = PredictorContest(open: open, evaluations: evaluations)
-        let earlier = try contest.earlier()
-        var start = FinalTest.Start.unchanged
-        let base = earlier == nil ? try await startAsItAnswers() : nil
-        var deadline = min(limit, open.watch.seconds + 0.19 * limit - evaluationSeconds)
-        try await policy.restore(weights)
-        let hash = weights.weightsHash
-        let baseHash = model.base.weightsHash
-        let validated = await improved.keeping(in: evaluations, as: hash)
-        let untrained = await improved.keeping(in: evaluations, as: baseHash).known
-        let choice = try await contest.choose(
-            against: validated, known: validated.known, base: untrained, seconds: 0.4 * (deadline - began))
-        var decoding: PenaltyChoice?
-        if mayLoop && hash != baseHash {
-            // Each row is answered twice, and the loops take about as long again.
-            let rows = min(128, max(16, 0.25 * (deadline - began) / (3 * planner.costs.answer)))
-            decoding = try await PenaltyChoice(
-                for: improved, weightsHash: hash, cache: evaluations, rows: Int(rows), scoring: JobScoring(record.header))
-        }
-        if let note = decoding?.note { open.note(note) }
-        // A base model gets the same help against loops, and an earlier result answers as it did.
-        let startPenalty: Float? = open.start == nil ? decoding?.penalty : try open.start?.card()?.frequencyPenalty
-        let penalty = hash == baseHash ? startPenalty : decoding?.penalty
-        await policy.setGreedyPenalty(penalty)
-        if let earlier {
-            start = .interleaved(contest.answers(of: earlier))
-        } else if base != nil || choice.winner != nil || hash != baseHash {
-            var answers = base ?? improved
-            answers.isUntrained = open.start == nil
-            start = .last(answers) { [snapshot = model.base, started = answers.policy] in
-                try await policy.restore(snapshot)
-                await started.setGreedyPenalty(startPenalty)
+        var deadline = min(limit, open.watch.seconds + Self.evaluationShare * limit - evaluationSeconds)
+        let seconds = deadline - began
+        try await model.trained.policy.restore(weights)
+
+        var winner: FinalTest?
+        if let leader {
+            if try await beats(leader.finalist, with: weights, seconds: Self.duelShare * seconds) {
+                deadline += Self.winnersExtension * limit
+            } else {
+                winner = leader
             }
         }
-        // A language model that wins has had little time kept back for its test, and gets a part of the limit's tolerance.
-        if choice.winner == nil && !choice.heldOut.isEmpty { deadline += 0.1 * limit }
-        let winner = choice.winner.map { contest.answers(of: $0) } ?? improved
-        try await open.noteFewNewRows(answeredBy: winner)
-        var test = FinalTest(
-            improved: winner, weightsHash: hash, start: start, budget: .time(open.watch, deadline: deadline),
-            predictor: choice.winner.map { FinalTest.TestedPredictor($0, earlier: earlier) },
-            overtime: max(0, min(0.08 * limit, 1.08 * limit - deadline)))
-        test.certifies = record.request.sure != nil
-        if let predictor = choice.winner {
-            test.givenAlone = try contest.beforeSelfTraining(of: predictor, earlier: earlier)
-        } else if let given = stages.map(\.summary).lastBeforeSelfTeaching {
-            let snapshot = try open.store.incumbent(of: given.runID)
-            test.givenAlone = improved
-            test.undoSelfTeaching = { try await policy.restore(snapshot) }
+        let startPenalty = try await choosePenalty(for: weights, seconds: Self.penaltyShare * seconds)
+        let isChanged = ownStart != nil || winner != nil || weights.weightsHash != model.base.weightsHash
+        var test = try winner ?? ownTest(of: weights)
+        if open.earlierWinner != nil {
+            test.start = try leader?.start ?? predictors.earlier().map { .interleaved(predictors.answers(of: $0)) } ?? .unchanged
+        } else if isChanged {
+            test.start = restoredStart(answering: ownStart ?? trained, penalty: startPenalty)
         }
-        // The test takes long and may be interrupted, and its calibration adds further answers.
-        let stored = try await storedAnswers(of: runID)
-        try stored.save()
-        let measured = try await test.run(known: evaluations)
-        try stored.save()
-        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        test.budget = .time(open.watch, deadline: deadline)
+        test.overtime = max(0, min(Self.tolerance * limit, (1 + Self.tolerance) * limit - deadline))
+        // The test takes long, and may be interrupted.
+        try await storedAnswers(of: runID).save()
+        return test
+    }
+
+    func complete(_ result: inout ImprovementResult, of measured: FinalTest.Measurement) async throws {
+        // The calibration has added further answers.
+        try await storedAnswers(of: result.runID).save()
         result.frequencyPenalty = penalty.map { Double($0) }
         let computed = PrecisionInForce(of: model.trained.policy)
-        (result.precision, result.arithmetic) = (computed?.precision.rawValue, computed?.arithmetic.rawValue)
-        return result
+        result.precision = computed?.precision.rawValue
+        result.arithmetic = computed?.arithmetic.rawValue
+    }
+
+    /// Whether the language model, which holds these weights, beats the leader on the held-out rows.
+    private func beats(_ leader: Finalist, with weights: PolicySnapshot, seconds: Double) async throws -> Bool {
+        let validated = await trained.keeping(in: evaluations, as: weights.weightsHash)
+        let untrained = await trained.keeping(in: evaluations, as: model.base.weightsHash)
+        let duel = try await Duel(validated, known: validated.known, against: leader, seconds: seconds, cache: evaluations, in: open)
+        return try predictors.loses(duel, as: leader, base: untrained.known)
+    }
+
+    /// Sets the frequency penalty of the language model, which holds these weights, and returns the one that its start answers with.
+    private func choosePenalty(for weights: PolicySnapshot, seconds: Double) async throws -> Float? {
+        let isTrained = weights.weightsHash != model.base.weightsHash
+        var choice: PenaltyChoice?
+        if mayLoop && isTrained {
+            // Each row is answered twice, and the loops take about as long again.
+            let rows = min(128, max(16, seconds / (3 * planner.costs.answer)))
+            choice = try await PenaltyChoice(
+                for: trained, weightsHash: weights.weightsHash, cache: evaluations, rows: Int(rows), scoring: JobScoring(record.header))
+        }
+        if let note = choice?.note { open.note(note) }
+        // A base model gets the same help against loops, and an earlier result answers as it did.
+        let startPenalty: Float? = open.start == nil ? choice?.penalty : try open.start?.card()?.frequencyPenalty
+        penalty = isTrained ? choice?.penalty : startPenalty
+        await model.trained.policy.setGreedyPenalty(penalty)
+        return startPenalty
+    }
+
+    /// The test of the language model, beside its weights from before self-teaching if it has some.
+    private func ownTest(of weights: PolicySnapshot) throws -> FinalTest {
+        var test = FinalTest(
+            finalist: Finalist(trained, weightsHash: weights.weightsHash), start: .unchanged,
+            budget: .time(open.watch, deadline: record.request.seconds), known: evaluations)
+        if let given = stages.map(\.summary).lastBeforeSelfTeaching {
+            let snapshot = try open.store.incumbent(of: given.runID)
+            test.givenAlone = trained
+            test.undoSelfTeaching = { [policy = model.trained.policy] in try await policy.restore(snapshot) }
+        }
+        return test
+    }
+
+    /// The start, whose weights take the place of the trained ones once those are tested.
+    private func restoredStart(answering given: GreedyAnswers, penalty: Float?) -> FinalTest.Start {
+        var answers = given
+        answers.isUntrained = open.start == nil
+        return .last(answers) { [policy = model.trained.policy, snapshot = model.base] in
+            try await policy.restore(snapshot)
+            await given.policy.setGreedyPenalty(penalty)
+        }
     }
 }

@@ -6,7 +6,7 @@ import RunStore
 import TaskLibrary
 
 // `--prefer speed`: the quickest predictor within the noise takes the place of the best.
-extension PredictorContest {
+extension PredictorContender {
     /// The recorded choice.
     struct SpeedChoice: Sendable, Codable {
         let tradeoff: ImprovementResult.Tradeoff

@@ -1,39 +1,24 @@
 import Autodidact
 import Composition
 import Foundation
-import Predictors
 import TaskLibrary
 import Texts
 
 /// The one reading of the test rows, by the improved model and by its start, and the calibration of confidence on held-out rows.
 struct FinalTest {
-    let improved: GreedyAnswers
-    let weightsHash: String
-    let start: Start
-    let budget: Budget
-    var isAtEndpoint = false
-    /// The predictor that gives the improved answers, to all test rows whatever the budget; nil for a language model.
-    var predictor: TestedPredictor?
+    let finalist: Finalist
+    var start: Start
+    var budget: Budget
     /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
     var overtime = 0.0
-    /// Whether a predictor answers the held-out rows too, which propose the thresholds of `--sure`.
+    /// The answers to held-out rows that the gates and the choices after them have asked for.
+    var known = EvaluationCache()
+    /// Whether the held-out rows are answered even without a calibration, since they propose the thresholds of `--sure`.
     var certifies = false
     /// The model from before self-teaching; nil if there is none.
     var givenAlone: GreedyAnswers?
     /// Puts that model's weights in the place of the improved ones; nil if it has its own.
     var undoSelfTeaching: (() async throws -> Void)?
-
-    /// The facts about a predictor that a result states.
-    struct TestedPredictor {
-        let name: String
-        /// Whether it is that of the continued result.
-        let isEarlier: Bool
-
-        init(_ predictor: Predictor, earlier: Predictor?) {
-            name = predictor.name
-            isEarlier = predictor.identity == earlier?.identity
-        }
-    }
 
     /// The model that the improvement began with.
     enum Start {
@@ -72,9 +57,9 @@ struct FinalTest {
         let unscorable: [String]
         /// Whether the model is behind an API, which gives no logprobs and cannot be held to labels.
         let isAtEndpoint: Bool
-        let predictor: TestedPredictor?
-        /// The predictor's answers to the rows of `after` and `heldOut`, by the problem's id; empty unless the test certifies.
-        let predicted: [String: RowAnswer]
+        let predictor: Finalist.TestedPredictor?
+        /// The answers to the rows of `after` and `heldOut` as users get them, by the problem's id.
+        let answers: [Problem.ID: ModelAnswer]
     }
 
     /// The rows that are answered however short the time is.
@@ -82,50 +67,35 @@ struct FinalTest {
     /// The rows on which a gain of 25 points can usually be proved.
     private static let pairedRows = 48
 
+    /// The parts of the budget that is left at the time, for the test rows and for the calibration, and the most rows of that.
+    private var shares: (test: Double, calibration: Double, calibrationRows: Int) {
+        switch budget {
+        case .time where givenAlone != nil: (0.4, 0.15, StagePlanner.calibrationRows)
+        case .time: (0.62, 0.55, StagePlanner.calibrationRows)
+        case .spending: (finalist.needsCalibration ? 0.8 : 1, 1, 100)
+        }
+    }
+
     /// Answers as many rows as the budget allows, which under a meter may be none.
-    ///
-    /// - Parameter known: The answers to held-out rows that the gates and the choices after them have asked for.
-    func run(known: EvaluationCache) async throws -> Measurement {
-        let family = improved.family
-        let isConstrained = if case .labels = family.responseSpace { !isAtEndpoint && predictor == nil } else { false }
-        // Only `apply` states a confidence. It plays no episodes, and endpoints give no logprobs of greedy chat responses.
-        let calibrates = family.responseSpace != .ranking && family.harness == nil && !isAtEndpoint && predictor == nil
-        let plan =
-            switch budget {
-            case .time where givenAlone != nil:
-                (testShare: 0.4, calibrationShare: 0.15, calibrationRows: StagePlanner.calibrationRows)
-            case .time: (testShare: 0.62, calibrationShare: 0.55, calibrationRows: StagePlanner.calibrationRows)
-            case .spending: (testShare: calibrates ? 0.8 : 1, calibrationShare: 1.0, calibrationRows: 100)
-            }
-
+    func run() async throws -> Measurement {
+        let improved = finalist.answers
         let tested = try improved.problems(.sealed, atMost: CountLimits.items)
-        var predicted: [String: RowAnswer] = [:]
-        let blocks = try await inBlocks(tested, "testing", share: predictor == nil ? plan.testShare : nil) { problems in
-            let after = try await episodes(on: problems, keeping: &predicted)
-            var before = after.map(Self.wrongIfUnscorable)
+        let blocks = try await inBlocks(tested, "testing", share: finalist.answersAllRows ? nil : shares.test) { problems in
+            let after = try await finalist.judgedAnswers(to: problems)
+            var before = after.map { Self.wrongIfUnscorable($0.episode) }
             if case .interleaved(let answers) = start { before = try await answers.episodes(on: problems) }
-            return (after: after, before: before, unconstrained: isConstrained ? try await improved.withoutConstraint(after) : [])
+            let unconstrained = finalist.isHeldToLabels ? try await improved.withoutConstraint(after.map(\.episode)) : []
+            return (after: after, before: before, unconstrained: unconstrained)
         }
-        let played = blocks.flatMap(\.after)
-
-        let heldOut = calibrates && !played.isEmpty ? try improved.problems(.heldOut, atMost: CountLimits.items) : []
-        let validated = calibrates ? await improved.keeping(in: known, as: weightsHash) : improved
-        var calibrating = heldOut.compactMap(validated.known)
-        let missing = heldOut.filter { validated.known($0) == nil }
-        let wanted = Array(missing.prefix(max(0, plan.calibrationRows - calibrating.count)))
-        calibrating += try await inBlocks(
-            wanted, "calibrating", share: plan.calibrationShare, isRequired: calibrating.isEmpty, validated.episodes
-        ).joined()
-
-        let calibration = Calibration(of: calibrating, in: family)
-        if certifies && predictor != nil {
-            calibrating = try await episodes(on: try improved.problems(.heldOut, atMost: CountLimits.items), keeping: &predicted)
-        }
+        let answered = blocks.flatMap(\.after)
+        let played = answered.map(\.episode)
+        let heldOut = played.isEmpty ? [] : try await heldOutAnswers()
+        let calibration = finalist.needsCalibration ? Calibration(of: heldOut.map(\.episode), in: improved.family) : nil
 
         var untaught: [Episode] = []
         if let givenAlone {
             try await undoSelfTeaching?()
-            let share: Double? = predictor == nil ? 0.9 : nil
+            let share: Double? = finalist.answersAllRows ? nil : 0.9
             untaught += try await inBlocks(played.map(\.problem), "testing without self-teaching", share: share, givenAlone.episodes)
                 .joined()
         }
@@ -137,28 +107,26 @@ struct FinalTest {
             before = Array(
                 try await inBlocks(played.map(\.problem), "testing the base", share: 1, overtime: overtime, answers.episodes).joined())
         }
-        try family.verifier.confirm()
+        try improved.family.verifier.confirm()
         return Measurement(
             after: played.map(Self.wrongIfUnscorable), before: before, givenAlone: untaught.map(Self.wrongIfUnscorable),
-            heldOut: calibrating, calibration: calibration,
-            unconstrained: isConstrained ? blocks.flatMap(\.unconstrained) : nil,
-            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: isAtEndpoint,
-            predictor: predictor, predicted: predicted)
+            heldOut: heldOut.map(\.episode), calibration: calibration,
+            unconstrained: finalist.isHeldToLabels ? blocks.flatMap(\.unconstrained) : nil,
+            unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback), isAtEndpoint: finalist.isAtEndpoint,
+            predictor: finalist.predictor, answers: (answered + heldOut).reduce(into: [:]) { $0[$1.episode.problem.id] = $1.answer })
     }
 
-    /// The improved model's episodes; if the test certifies, a predictor's answers are also kept as `apply` and `serve` have them.
-    private func episodes(on problems: [Problem], keeping predicted: inout [String: RowAnswer]) async throws -> [Episode] {
-        guard certifies, var policy = improved.policy as? PredictorPolicy else { return try await improved.episodes(on: problems) }
-        let prompts: [String] = problems.map { policy.predictor.codec.prompt(in: Self.question(of: $0)) }
-        let predictions = try await policy.predictor.predictions(for: prompts)
-        for (problem, prediction) in zip(problems, predictions) { predicted[problem.id] = RowAnswer(prediction) }
-        policy.known = Dictionary(zip(prompts, predictions)) { first, _ in first }
-        return try await GreedyAnswers(family: improved.family, policy: policy, isUnconstrained: true).episodes(on: problems)
-    }
-
-    /// A problem as a client would ask it.
-    static func question(of problem: Problem) -> AskedConversation {
-        problem.conversation ?? AskedConversation([ConversationTurn(.user, problem.prompt)])
+    /// The answers to held-out rows that calibration and `--sure` need: those that are known, and more as the budget allows.
+    private func heldOutAnswers() async throws -> [Finalist.JudgedAnswer] {
+        guard finalist.needsCalibration || certifies else { return [] }
+        let problems = try finalist.answers.problems(.heldOut, atMost: CountLimits.items)
+        if finalist.answersAllRows { return try await finalist.judgedAnswers(to: problems) }
+        let validated = await finalist.answers.keeping(in: known, as: finalist.identity)
+        var episodes = problems.compactMap(validated.known)
+        let wanted = Array(problems.filter { validated.known($0) == nil }.prefix(max(0, shares.calibrationRows - episodes.count)))
+        episodes += try await inBlocks(wanted, "calibrating", share: shares.calibration, isRequired: episodes.isEmpty, validated.episodes)
+            .joined()
+        return episodes.map(Finalist.judged)
     }
 
     /// A bad response may have caused the failure of its verifier or agent, so leaving the episode out would inflate the score.
@@ -213,27 +181,5 @@ struct FinalTest {
                 return max(4, Int(min(32, 0.5 * (meter.ceiling - meter.spent).multiple(of: row))))
             }
         }
-    }
-}
-
-extension Calibration {
-    /// The calibration of the probability of a whole response; nil if no episode was judged.
-    init?(of episodes: [Episode]) {
-        let judged = episodes.filter { $0.verdict.reward != nil }
-        self.init(Certainty(probabilities: judged.map { exp($0.logprob) }, truths: judged.map(\.verdict.isCorrect)))
-    }
-
-    /// The chance that a response of this logprob is right.
-    ///
-    /// Each range gets two more answers, one right by half and one by the model's own probability. So a few dozen rows never claim
-    /// certainty, and the responses within a range keep their order. Below all probabilities that were seen, confidence falls with them.
-    func confidence(ofLogprob logprob: Double) -> Double {
-        let own = exp(logprob), reached = [steps[0]] + steps.filter { $0.from <= own }
-        let chances = reached.map { step -> Double in
-            let smoothedRight: Double = Double(step.right) + 0.5 + own
-            return smoothedRight / (Double(step.answers) + 2)
-        }
-        let chance: Double = chances.max() ?? 0
-        return own < steps[0].from ? chance * own / steps[0].from : chance
     }
 }

@@ -7,8 +7,8 @@ import RunStore
 import TaskLibrary
 import Texts
 
-/// The predictors' part of an improvement: their search, and the choice between the best of them and the language model.
-struct PredictorContest {
+/// The predictors of an improvement: a search for the best of them, which the language model then has to beat.
+final class PredictorContender: Contender {
     /// The recorded progress.
     struct State: Sendable, Codable {
         /// The time on the improvement's clock at which the search ends.
@@ -31,8 +31,9 @@ struct PredictorContest {
     }
 
     let open: OpenImprovement
-    /// Keeps the predictor's answers to held-out rows from one comparison with the language model to the next.
-    var evaluations = EvaluationCache()
+    let runID: String? = nil
+    /// Nil after the search, and after a resumption, when it fetches them anew.
+    private var encoders: [EncoderSource]?
 
     /// The most of the time limit that the search takes if a language model follows.
     ///
@@ -40,8 +41,11 @@ struct PredictorContest {
     static let searchShare = 0.8
     /// The same if none follows; the rest is for the baselines and the test.
     static let soleShare = 0.88
-    /// The held-out rows on which any lead of the language model counts.
-    private static let enoughRows = 200
+
+    init(_ open: OpenImprovement, encoders: [EncoderSource]? = nil) {
+        self.open = open
+        self.encoders = encoders
+    }
 
     private var environment: RunEnvironment { open.environment }
     private var folder: URL { open.folder.predictorFolder }
@@ -58,13 +62,6 @@ struct PredictorContest {
         return "encoders and models on words learn from scratch, and \(lack); add the old rows to the file, or leave --from out"
     }
 
-    /// Whether the language model replaces the predictor, if it has this lead on `n` of all held-out rows.
-    ///
-    /// Any lead is enough over a predictor that is behind the base model.
-    static func displaces(lead: Double, pValue: Double, n: Int, of all: Int, isBehindBase: Bool = false) -> Bool {
-        lead > 1e-9 && (isBehindBase || n >= min(all, enoughRows) || pValue < 0.05)
-    }
-
     /// The best predictor so far; nil if there is none, or if the language model has won.
     func best() throws -> Predictor? { Predictor.exists(in: folder) ? try Predictor(folder: folder, cores: environment.cores) : nil }
 
@@ -72,20 +69,39 @@ struct PredictorContest {
     func earlier() throws -> Predictor? { try open.earlierWinner?.predictor(cores: environment.cores) }
 
     /// The answers of the predictor that a self-trained one has replaced; nil for other predictors, and for the continued result's.
-    func beforeSelfTraining(of predictor: Predictor, earlier: Predictor?) throws -> GreedyAnswers? {
+    private func beforeSelfTraining(of predictor: Predictor, earlier: Predictor?) throws -> GreedyAnswers? {
         let given = open.folder.givenPredictorFolder
         guard predictor.isSelfTrained, Predictor.exists(in: given), predictor.identity != earlier?.identity else { return nil }
         return answers(of: try Predictor(folder: given, cores: environment.cores))
     }
 
-    func answers(of predictor: Predictor) -> GreedyAnswers {
-        GreedyAnswers(family: open.task.family, policy: PredictorPolicy(predictor, header: open.record.header), isUnconstrained: true)
+    func answers(of predictor: Predictor) -> GreedyAnswers { Finalist(predictor, in: open).answers }
+
+    func learn() async throws -> String {
+        try await search(with: encoders.take())
+        return "no further trial promised a gain in the time that was left"
+    }
+
+    func test(challenging leader: FinalTest?, began: Double) throws -> FinalTest? {
+        precondition(leader == nil, "predictors learn first")
+        guard let winner = try best() else { return nil }
+        let earlier = try earlier()
+        return FinalTest(
+            finalist: Finalist(winner, in: open, isEarlier: winner.identity == earlier?.identity),
+            start: earlier.map { .interleaved(answers(of: $0)) } ?? .commonestAnswer,
+            budget: .time(open.watch, deadline: open.record.request.seconds),
+            givenAlone: try beforeSelfTraining(of: winner, earlier: earlier))
+    }
+
+    func complete(_ result: inout ImprovementResult, of measured: FinalTest.Measurement) {
+        result.winner = measured.predictor?.name
+        if measured.predictor?.isEarlier == true { result.keepsEarlier = true }
+        if measured.predictor?.isEarlier == false { result.tradeoff = open.record.contest?.speed?.tradeoff }
+        if let trials = open.record.contest?.trials, !trials.isEmpty { result.trials = trials }
     }
 
     /// Runs the search unless it is finished; after a stop it starts again, and has to beat the predictor that was saved.
-    ///
-    /// - Parameter fetched: The encoders; nil to fetch them again.
-    func search(with fetched: [EncoderSource]?) async throws {
+    private func search(with fetched: [EncoderSource]?) async throws {
         guard let state = open.record.contest, state.seconds == nil, let codec = open.record.header.codec else { return }
         let request = open.record.request
         let job = open.job.job
@@ -98,12 +114,12 @@ struct PredictorContest {
         let distils = request.prefer == .speed && PredictorSearch.expectsStudent(for: codec.kind, encoders: encoders.count)
         let left = max(0, state.deadline - (distils ? Self.studentShare * (state.deadline - state.began) : 0) - open.watch.seconds)
         if request.from ?? request.fromWinner != nil, let reason = Self.objection(toContinuing: job) {
-            open.note("no cheap model was tried\(request.prefer == .speed ? ", so --prefer speed has no effect" : ""): \(reason)")
+            open.note("no predictor was tried\(request.prefer == .speed ? ", so --prefer speed has no effect" : ""): \(reason)")
         } else if try !hasChosenForSpeed() {
             var search = newSearch(codec: codec, seconds: left)
             if left > 0 || state.trials.isEmpty {
                 if left > 0 || request.means == .encoder {
-                    environment.notify("Trying cheap models, for up to \(Figures.seconds(left))")
+                    environment.notify("Trying predictors, for up to \(Figures.seconds(left))")
                 } else {
                     // The model on words takes about a second, and often beats a language model that has so little time.
                     encoders = []
@@ -135,7 +151,7 @@ struct PredictorContest {
         var saved: Double = open.record.contest?.savedValue ?? -.infinity
         var search = PredictorSearch(
             job: job, codec: codec, seed: request.seed, cores: environment.cores, seconds: seconds, clock: environment.world.clock
-        ) { trial, newBest in
+        ) { [self] trial, newBest in
             let leading: Double = open.record.contest?.savedValue ?? -.infinity
             // Rounds that begin from a model as good as the saved one are judged as they would be without a stop.
             if trial.round == 0 && trial.value >= saved { saved = -.infinity }
@@ -168,87 +184,28 @@ struct PredictorContest {
         return (open.watch.seconds - began) * Double(rows) / Double(sample.count)
     }
 
-    /// Extends the answers of the language model and a predictor to the problems, until their difference is clear or the time is over.
-    private func answers(
-        to problems: [Problem], by model: GreedyAnswers, and predictor: Predictor, known: (Problem) -> Episode?, seconds: Double
-    ) async throws -> (own: [Episode], rival: [Episode], comparison: (lead: Double, pValue: Double)) {
-        let scoring = JobScoring(open.record.header)
-        let predicting = await answers(of: predictor).keeping(in: evaluations, as: predictor.identity)
-        var own = problems.prefix { known($0) != nil }.compactMap(known)
-        var rival: [Episode] = []
-        var asked = 0
-        var spent = 0.0
-        var next = max(0, 16 - own.count)
-        var comparison = (lead: 0.0, pValue: 1.0)
-        repeat {
-            let block = Array(problems.dropFirst(own.count).prefix(next))
-            if !block.isEmpty {
-                let began = open.watch.seconds
-                asked += block.count { model.known($0) == nil }
-                own += try await model.episodes(on: block)
-                spent += open.watch.seconds - began
-            }
-            if rival.count < own.count {
-                rival += try await predicting.episodes(on: Array(problems[rival.count..<own.count]))
-            }
-            comparison = scoring.comparison(of: own, with: rival)
-            let affordable: Double = asked == 0 ? 16 : (seconds - spent) * Double(asked) / max(spent, 1e-9)
-            next = seconds > spent ? Int(min(affordable, Double(own.count))) : 0
-        } while own.count < problems.count && next >= 4 && comparison.pValue >= 0.01
-        return (own, rival, comparison)
-    }
-
-    /// Decides whether the language model deserves more time after its brief trial; `known` and `seconds` are as in `choose`.
-    func judge(_ model: GreedyAnswers, after stage: ImprovementResult.Stage, known: (Problem) -> Episode?, seconds: Double)
-        async throws -> (isCatchingUp: Bool, heldOut: [Episode])
-    {
-        guard let predictor = try best() else { return (true, []) }
-        let problems = try model.problems(.heldOut, atMost: CountLimits.items)
-        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
-        let scoring = JobScoring(open.record.header)
-        let (reached, target) = (scoring.value(of: own), scoring.value(of: rival))
-        let goesOn = BriefTrial.isCatchingUp(
-            start: stage.measured?.before ?? stage.before, reached: reached, predictor: target, pValue: comparison.pValue)
-        environment.notify(
-            "After a brief trial, the language model has \(scoring.text(of: reached)) and the \(predictor.name) "
-                + "\(scoring.text(of: target)) on \(counted(own.count, "held-out row")), so training \(goesOn ? "goes on" : "ends").")
-        return (goesOn, own)
-    }
-
-    /// Compares the language model with the best predictor on the same held-out rows, and removes the predictor if it loses.
+    /// Decides a duel between the language model and the best predictor, and removes the predictor if it has lost.
     ///
-    /// - Parameters:
-    ///   - known: The language model's answer to a problem, if a gate has asked for it.
-    ///   - base: The same of the base model, which the winner must not be behind.
-    ///   - seconds: The time for further answers.
-    /// - Returns: The predictor if it has won, and the language model's answers.
-    func choose(against model: GreedyAnswers, known: (Problem) -> Episode?, base: (Problem) -> Episode?, seconds: Double)
-        async throws -> (winner: Predictor?, heldOut: [Episode])
-    {
-        guard let predictor = try best() else { return (nil, []) }
-        let problems = try model.problems(.heldOut, atMost: CountLimits.items)
-        let (own, rival, comparison) = try await answers(to: problems, by: model, and: predictor, known: known, seconds: seconds)
-        let scoring = JobScoring(open.record.header)
-        let name = "language model"
+    /// - Parameter base: The base model's answer to a problem, if a gate has asked for it; the winner must not be behind that.
+    func loses(_ duel: Duel, as leader: Finalist, base: (Problem) -> Episode?) throws -> Bool {
+        let scoring = duel.scoring
+        let name = ImprovedModel.languageModel
         let training = open.record.stages.reduce(0.0) { $0 + $1.summary.seconds }
         open.record.contest?.trials.removeAll { $0.name == name }
-        try add(trial(name, value: scoring.value(of: own), n: own.count, seconds: training, steps: nil))
-        let figures = "the \(predictor.name) has \(scoring.text(of: scoring.value(of: rival))) on the same rows"
-        let shared = rival.filter { base($0.problem) != nil }
-        let isBehindBase = !shared.isEmpty && scoring.value(of: shared) < scoring.value(of: shared.compactMap { base($0.problem) })
-        guard Self.displaces(lead: comparison.lead, pValue: comparison.pValue, n: own.count, of: problems.count, isBehindBase: isBehindBase)
-        else {
-            environment.notify("The language model is not \(comparison.lead > 1e-9 ? "clearly " : "")ahead: \(figures).")
-            return (predictor, own)
+        try add(trial(name, value: scoring.value(of: duel.challenger), n: duel.challenger.count, seconds: training, steps: nil))
+        let figures = "the \(leader.name) has \(scoring.text(of: scoring.value(of: duel.leader))) on the same rows"
+        guard duel.isWon(base: base) else {
+            environment.notify("The language model is not \(duel.comparison.lead > 1e-9 ? "clearly " : "")ahead: \(figures).")
+            return false
         }
-        if keepsQuickest(with: rival, against: name, with: own) { return (predictor, own) }
+        if keepsQuickest(with: duel.leader, against: name, with: duel.challenger) { return false }
         environment.notify("The language model wins: \(figures).")
         try Predictor.remove(from: folder)
-        return (nil, own)
+        return true
     }
 
     /// Lets the continued result's predictor compete, and returns the seconds of its test.
-    func enter(earlier predictor: Predictor?) async throws -> Double {
+    private func enter(earlier predictor: Predictor?) async throws -> Double {
         guard let predictor else { return 0 }
         let answers = answers(of: predictor)
         let began = open.watch.seconds
@@ -279,6 +236,7 @@ struct PredictorContest {
     private func add(_ trial: ImprovementResult.Trial) throws {
         open.record.contest?.trials.append(trial)
         try open.save()
+        ImprovedModel.Training.observer?.yield(.trial(trial))
         let start = trial.round.map { $0 == 0 ? "Best" : "Self-teaching," } ?? "Tried"
         let result = "\(trial.text) on \(counted(trial.n, "held-out row")), \(Figures.seconds(trial.seconds))"
         environment.notify("\(start) \(trial.title): \(result)")

@@ -1,6 +1,5 @@
 import Autodidact
 package import Foundation
-import RunStore
 import Texts
 
 /// An untrusted input file, whose type and size are checked before it is read.
@@ -16,7 +15,7 @@ package struct InputFile {
     package init(_ path: String, kind: String) throws(BadInput) {
         name = "the \(kind) '\(path)'"
         url = URL(fileURLWithPath: path).resolvingSymlinksInPath()
-        guard World.system.disk.exists(url) else {
+        guard FileManager.default.fileExists(atPath: url.path) else {
             throw BadInput("\(name) cannot be read: there is no such file; check its path from the working directory")
         }
         // If the attributes cannot be read, neither can the file, and `read` reports the reason.
@@ -49,9 +48,9 @@ package struct InputFile {
             throw BadInput("\(name) has \(size) bytes, more than the \(limit) that are read; check the path, or shorten the file")
         }
         do {
-            return try World.system.disk.read(url)
+            return try FileHandle(forReadingFrom: url).readToEnd() ?? Data()
         } catch {
-            throw BadInput("\(name) cannot be read: \(error.reason)")
+            throw BadInput("\(name) cannot be read: \(errorMessage(for: error))")
         }
     }
 }

@@ -59,7 +59,7 @@ struct PartialOutput {
     }
 
     /// Appends the lines of some rows, and counts the flaws of their answers.
-    mutating func append(_ lines: [String], unanswered: Int, answers: [RowAnswer] = []) throws {
+    mutating func append(_ lines: [String], unanswered: Int, answers: [ModelAnswer] = []) throws {
         state.rows += lines.count
         state.unanswered += unanswered
         state.flaws?.truncatedResponses += answers.count(where: \.isTruncated)

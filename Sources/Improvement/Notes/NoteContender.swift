@@ -10,8 +10,8 @@ import Systems
 import TaskLibrary
 import Texts
 
-/// An improvement by notes: it runs one planned stage after another within a budget that is never exceeded, and then tests the result.
-final class NoteImprover {
+/// A language model with better notes: it runs one planned stage after another, within a budget that is never exceeded.
+final class NoteContender: Contender {
     let open: OpenImprovement
     private let model: NoteModel
     private let meter: SpendingMeter
@@ -124,36 +124,42 @@ final class NoteImprover {
 
     private var usable: Spending { Self.usable(of: open.record.request) }
 
-    /// Runs the remaining stages and the test, and writes the report.
-    func finish() async throws -> ImprovementResult {
-        let baselines = open.baselines(), ending = try await runStages(), began = open.watch.seconds
-        guard let runID = open.record.runWithNotes else { throw exhausted(before: "the first gate") }
+    var runID: String? { open.record.runWithNotes }
+
+    func learn() async throws -> String {
+        // They are fitted first, so that the stages cannot use up their time.
+        open.baselines()
+        let ending = try await runStages()
+        if runID == nil { throw open.exhausted(before: "the first gate") }
         // The test gets all that the stages have left, up to two fifths of the budget.
-        meter.ceiling = usable.combined(with: meter.spent + 0.4 * meter.limit, by: min)
-        if let ceiling = open.record.testCeiling { meter.ceiling = ceiling }
+        meter.ceiling = open.record.testCeiling ?? usable.combined(with: meter.spent + 0.4 * meter.limit, by: min)
         (open.record.ending, open.record.testCeiling) = (ending, meter.ceiling)
         try open.save()
+        return ending
+    }
+
+    func test(challenging leader: FinalTest?, began: Double) throws -> FinalTest? {
+        guard let runID, leader == nil else { preconditionFailure("notes compete alone, and have ended a stage") }
         let notes = try open.store.notebook(of: runID)
         model.policy.enter(round: SeedTree(root: open.record.request.seed)("test"))
         let first = try open.start?.run.map { try open.store.notebook(of: $0.id) } ?? Notebook(model.base)
         let improved = model.policy.with(notes)
-        let start = GreedyAnswers(family: open.task.family, policy: model.policy.with(first))
-        let test = FinalTest(
-            improved: GreedyAnswers(family: open.task.family, policy: improved), weightsHash: improved.snapshot().weightsHash,
-            start: notes == first ? .unchanged : .interleaved(start), budget: .spending(meter, call: open.record.callCost ?? Spending()),
+        let finalist = Finalist(
+            GreedyAnswers(family: open.task.family, policy: improved), weightsHash: improved.snapshot().weightsHash,
             isAtEndpoint: improved.isAtEndpoint)
-        let measured = try await test.run(known: evaluations)
-        if measured.after.isEmpty { throw exhausted(before: "the test") }
-        var result = try await open.result(of: measured, run: runID, beside: baselines, ending: ending, began: began)
+        let start = GreedyAnswers(family: open.task.family, policy: model.policy.with(first))
+        return FinalTest(
+            finalist: finalist, start: notes == first ? .unchanged : .interleaved(start),
+            budget: .spending(meter, call: open.record.callCost ?? Spending()), known: evaluations)
+    }
+
+    func complete(_ result: inout ImprovementResult, of measured: FinalTest.Measurement) {
         result.budget = ImprovementResult.Budget(limit: meter.limit, spent: meter.spent, isAtEndpoint: model.policy.isAtEndpoint)
         if case let cut = measured.after.count(where: { $0.stopReason == .length }), 10 * cut >= measured.after.count {
             let note = "\(cut) of \(counted(measured.after.count, "test response")) were cut off; --maximum-tokens allows longer ones"
             result.notes.append(note)
             environment.notify("note: " + note)
         }
-        result = try open.conclude(with: result)
-        try open.host.paidAnswers?.remove()
-        return result
     }
 
     /// Runs the remaining stages, and makes their notes the instruction of the training that follows.
@@ -166,12 +172,6 @@ final class NoteImprover {
         open.host.spending = nil
         try open.save()
         try open.host.paidAnswers?.remove()
-    }
-
-    private func exhausted(before step: String) -> WorkFailed {
-        WorkFailed(
-            "the budget of \(meter.limit.inWords) ran out before \(step); the paid answers are kept, so continue with a larger --time, "
-                + "--calls or --tokens after 'autodidact improve --resume \(open.record.id)'")
     }
 
     // MARK: Stages

@@ -1,11 +1,7 @@
 import Autodidact
-import Backends
 public import Composition
 import Foundation
 import LanguageModel
-import Predictors
-import Randomness
-import Remote
 import Reports
 public import RunStore
 import Systems
@@ -113,77 +109,45 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public func run(environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
         let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
         _ = try solver?.resolved()
-        if !needsLanguageModel, let winner = try environment.winner(named: run, prefersRuns: true) {
-            return try await apply(winner, to: destination, separator: separator, environment: environment)
-        }
-        if uses8BitEncoders { throw Winner.refusalOf8BitEncoders }
-        var source = try await AnswerSource(named: run, environment: environment)
-        if source.card == nil { source.notebook = try notes.map(Notebook.init(file:)) }
-        let manifest = source.model.run?.manifest
-        let resolved = try attempts.solver(besides: solver, for: manifest, notify: environment.notify)?.resolved()
-        for caveat in source.model.run?.caveats ?? [] { environment.notify("note: " + caveat) }
+        let source = try await AnswerSource(named: run, for: try modelOptions(), environment: environment)
+        if uses8BitEncoders && source.languageModel != nil { throw Winner.refusalOf8BitEncoders }
+        let resolved = try attempts.solver(besides: solver, for: source.run?.manifest, notify: environment.notify)?.resolved()
+        for caveat in source.run?.caveats ?? [] { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(
             of: file, header: source.header, promptField: promptField, separator: separator, notify: environment.notify)
-        return try await ProgramHost.with(manifest?.isUnconfined == true ? .none : .sandbox, in: environment) { host in
-            let measured = try await open(source.model, host: host)
-            let policy = measured.policy
-            let computed = PrecisionInForce(of: policy)
-            if let manifest, let note = computed?.note(answeringFor: manifest) { environment.notify("note: " + note) }
-            let answerer = try await Answerer(source, policy: policy, solver: resolved, scoresLabels: addsProbabilities, host: host)
-            var key = [survey.contentHash, measured.weightsHash.isEmpty ? source.model.exactName : measured.weightsHash, promptField ?? ""]
-                .joined(separator: " ")
-            // Exact answers add nothing, so that the partial output of an earlier release is resumed.
-            if let computed, computed != .exact { key += " \(computed)" }
-            if let identity = answerer.solverIdentity { key += " \(identity)" }
-            if notes != nil, let noted = policy as? NotedPolicy { key += " \(noted.snapshot().weightsHash)" }
-            try host.paidAnswers?.open(at: try AnswerFile.url(of: [manifest?.model ?? source.model.exactName], on: key + destination.path))
-            var columns = answerer.columns
-            if resolved == nil && !needsLanguageModel {
-                columns.sure = source.card?.sure
-            } else if source.card?.sure != nil {
-                environment.notify(Self.noteOnSure)
+        try environment.checkKeys(for: source.languageModel.map { [$0.base] } ?? [])
+        return try await ProgramHost.with(source.confinement, in: environment) { host in
+            let answerer = try await Answerer(
+                source, solver: resolved, scoresLabels: addsProbabilities, uses8BitEncoders: uses8BitEncoders, host: host)
+            let key = ([survey.contentHash, answerer.weights, promptField ?? ""] + answerer.conditions).joined(separator: " ")
+            if let model = source.languageModel {
+                let name = source.run?.manifest.model ?? model.exactName
+                try host.paidAnswers?.open(at: try AnswerFile.url(of: [name], on: key + destination.path))
             }
-            var summary = try await write(
-                survey, adding: columns, to: destination, key: key,
-                origin: (source.card?.runID ?? source.model.exactName, source.card?.improvement), notify: environment.notify
-            ) { try await answerer.answers(to: $0) }
+            var summary = try await write(survey, answeredBy: answerer, to: destination, key: key, notify: environment.notify)
             try host.paidAnswers?.remove()
-            summary.precision = computed?.precision
-            summary.arithmetic = computed?.arithmetic
+            if source.languageModel == nil { summary.winner = answerer.name }
+            summary.precision = answerer.precision
+            summary.arithmetic = answerer.arithmetic
             summary.solver = resolved?.card.slug
             return summary
         }
     }
 
-    /// Whether an option has no meaning for a predictor.
-    private var needsLanguageModel: Bool {
-        precision != nil || uses8BitWeights || solver != nil || notes != nil || attempts != AttemptRequest()
-    }
-
-    private func apply(_ winner: Winner, to destination: URL, separator: Character?, environment: RunEnvironment) async throws -> Summary {
-        try environment.checkKeys(for: [])
-        let survey = try RowSurvey(
-            of: file, header: (winner.header.columnsOfNewRows, winner.header.kind), promptField: promptField, separator: separator,
-            notify: environment.notify)
-        let predictor = try winner.opened(in8Bits: uses8BitEncoders, environment: environment)
-        let sure = predictor.roundedArithmetic == nil ? winner.card.predictorSure : nil
-        if sure == nil && winner.card.predictorSure != nil { environment.notify(Self.noteOnSure) }
-        let labels: [String] = try addsProbabilities ? LabelProbabilities.labels(of: predictor, named: run) : []
-        var summary = try await write(
-            survey, adding: AddedColumns(labels: labels, sure: sure), to: destination,
-            key: [survey.contentHash, predictor.identity, promptField ?? ""].joined(separator: " "),
-            origin: (winner.runID ?? "", winner.improvement), notify: environment.notify
-        ) { try await predictor.rowAnswers(to: $0) }
-        summary.winner = predictor.name
-        summary.arithmetic = predictor.roundedArithmetic
-        return summary
+    private func modelOptions() throws -> ResolvedModel.Options {
+        var options = ResolvedModel.Options()
+        options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
+        options.precision = precision
+        options.notebook = try notes.map(Notebook.init(file:))
+        options.hasOtherNeeds = solver != nil || attempts != AttemptRequest()
+        return options
     }
 
     /// Writes each row with its answer, after those of an interrupted call with the same key.
-    private func write(
-        _ survey: RowSurvey, adding columns: AddedColumns, to destination: URL, key: String, origin: (runID: String, improvement: String?),
-        notify: (String) -> Void, answering: ([AskedConversation?]) async throws -> [RowAnswer?]
-    ) async throws -> Summary {
+    private func write(_ survey: RowSurvey, answeredBy answerer: Answerer, to destination: URL, key: String, notify: (String) -> Void)
+        async throws -> Summary
+    {
+        let columns = answerer.columns
         let format = survey.format
         if let warning = columns.sure?.warning { notify(warning) }
         var names = columns.names.map(survey.freeName)
@@ -209,12 +173,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         var hasNotedFormula = survey.firstGuarded != nil
         while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
             try Task.checkCancellation()
-            let prompts = try rows.map(survey.prompt)
-            var answers = try await answering(prompts)
-            for (index, prompt) in prompts.enumerated() {
-                guard let rule = columns.sure, let prompt, let answer = answers[index] else { continue }
-                answers[index]?.isSure = rule.isSure(of: answer, to: prompt)
-            }
+            let answers = try await answerer.model.answers(toPresent: try rows.map(survey.prompt), markedBy: columns.sure)
             let lines = zip(rows, answers).map { row, answer -> String in
                 let cells: [RowOutput.AddedCell] = zip(names, columns.cells(of: answer)).map { ($0, $1.text, $1.isNumber) }
                 return format.line(row, adding: cells)
@@ -226,47 +185,17 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             if partial.state.flaws?.truncatedInputs == 0, let first = answers.firstIndex(where: { $0?.isInputTruncated == true }) {
                 notify("note: prompts that are longer than the predictor reads are cut (first \(file):\(rows[first].number))")
             }
-            let given: [RowAnswer] = answers.compactMap { $0 }
+            let given: [ModelAnswer] = answers.compactMap { $0 }
             try partial.append(lines, unanswered: answers.count - given.count, answers: given)
             work.reach(partial.state.rows - resumed)
         }
         try partial.complete()
         let state = partial.state
         return Summary(
-            runID: origin.runID, improvement: origin.improvement, output: output, rows: state.rows, resumed: resumed,
+            runID: answerer.runID, improvement: answerer.improvement, output: output, rows: state.rows, resumed: resumed,
             unanswered: state.unanswered, truncatedResponses: state.flaws?.truncatedResponses,
             truncatedInputs: state.flaws?.truncatedInputs, malformedResponses: state.flaws?.malformedResponses)
     }
-
-    /// Opens the model: a run as it was tested, unless the request asks for other notes, other weights or another precision.
-    private func open(_ model: ResolvedModel, host: ProgramHost) async throws -> MeasuredPolicy {
-        if let run = model.run, notes != nil, !run.manifest.hasNotes {
-            throw BadInput("--notes replaces a run's notes, and run \(run.id) trained weights")
-        }
-        var options = ResolvedModel.Options()
-        options.weights = uses8BitWeights ? .frozenIn8Bits : .frozen
-        options.precision = precision
-        options.notebook = try notes.map(Notebook.init(file:))
-        if case .stored(let run, let store)? = model.result, run.manifest.hasNotes {
-            if uses8BitWeights || precision == .fastest { throw BadInput("run \(run.id) wrote notes; leave --weights and --precision out") }
-            if let given = options.notebook {
-                if try given != store.notebook(of: run.id) {
-                    host.environment.notify("note: these notes differ from those that were tested")
-                }
-                if given.notes(of: .system).isEmpty { options.notebook?.keep(Note(.system, try run.manifest.recordedInstruction)) }
-            }
-        }
-        if model.base.url != nil {
-            try precision?.checkIsExact(forRemote: model.base.name)
-            if uses8BitWeights { throw BadInput("--weights is for local models, and '\(model.base.name)' is remote; leave it out") }
-        }
-        if model.base.place == .endpoint { host.keepPaidAnswers() }
-        try host.environment.checkKeys(for: [model.base])
-        let backend = try model.run.map { try ResolvedSettings(of: $0.manifest).backend } ?? BackendSettings()
-        return try await MeasuredPolicy(model, options, settings: backend, host: host)
-    }
-
-    private static let noteOnSure = "note: there is no column 'sure', because these options change the answers that --sure tested"
 
     /// Enough rows to fill the sampler's batch, and few enough that an interruption loses little.
     private static let rowsAtOnce = 128
@@ -279,67 +208,5 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         case "jsonl", "ndjson": nil
         default: throw BadInput("--output: the name '\(path)' has no known extension; it must end in .jsonl, .csv or .tsv")
         }
-    }
-}
-
-/// The model that `apply` names, with the job that it has learned.
-struct AnswerSource {
-    let model: ResolvedModel
-    /// Nil if it has learned no file.
-    let card: JobCard?
-    /// The user's notes, which may describe the rows in place of a card.
-    var notebook: Notebook?
-
-    /// Resolves a name, and refuses a model that gives no single responses.
-    init(named name: String, environment: RunEnvironment) async throws {
-        model = try await environment.resolve(name, prefersRuns: true)
-        card = try model.result?.card()
-        guard let run = model.run else {
-            if card?.isPlayed == true {
-                throw BadInput("'\(name.shown)' learned episodes, and apply gives single responses; serve it, and let your agent call it")
-            }
-            if try model.judgeCard() != nil { throw BadInput("'\(name.shown)' is a judge, which writes no answers; name it with --critic") }
-            return
-        }
-        try run.manifest.checkAnswers(for: "apply")
-        if try run.manifest.modelPlugin() != nil {
-            throw BadInput("run \(run.id) trained a model of numbers; export it with --model DIR, and give apply that folder")
-        }
-        if let harness = run.manifest.taskFile?.harness {
-            throw BadInput(
-                "run \(run.id) learned episodes with \(harness.option), and apply gives single responses; start "
-                    + "'autodidact serve \(run.id)' and let your agent call it")
-        }
-    }
-
-    /// The path of the user's file that a run learned from, if it has moved or changed and the store has no copy; else nil.
-    func lostTaskFile() throws -> String? {
-        guard case .stored(let run, let store)? = model.result, let file = run.manifest.taskFile, store.jobFile(of: run.manifest) == nil
-        else { return nil }
-        return try file.isLost() ? file.path : nil
-    }
-
-    /// Whether the model got each row as one user's message, as in releases before conversations.
-    var isFlat: Bool { card?.job.columns.isFlat ?? model.run.map { $0.manifest.rows == nil } ?? false }
-
-    /// The columns and the kind of the rows that the model learned from.
-    var header: (columns: JobColumns, kind: JobKind) {
-        if let card { return (card.job.columnsOfNewRows, card.job.kind) }
-        var columns = JobColumns(prompt: notebook?.promptColumns ?? [])
-        columns.isFlat = isFlat
-        columns.isTaskFile = true
-        if notebook?.answerForm == .offsets { columns.keepsText = true }
-        if notebook?.answerForm == .calculations { return (columns, .calculations) }
-        // A model that has learned nothing here is shown the choices of rows that have some.
-        return (columns, model.run == nil ? .choices : .shortAnswers)
-    }
-}
-
-extension Notebook {
-    /// Records the facts about a job without which `apply` would give wrong answers with these notes.
-    mutating func describe(_ job: Job.Header) {
-        let hasOffsets = job.columnsOfNewRows.keepsText == true
-        answerForm = hasOffsets ? .offsets : job.kind == .calculations ? .calculations : nil
-        promptColumns = hasOffsets ? job.columns.prompt : []
     }
 }

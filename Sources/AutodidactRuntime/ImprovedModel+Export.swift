@@ -1,0 +1,46 @@
+import Autodidact
+import Backends
+public import Foundation
+import LanguageModel
+import Predictors
+import TaskLibrary
+public import Tensors
+import Texts
+
+extension ImprovedModel {
+    /// Opens the folder that `export(to:)` or `autodidact export --model` wrote, or the file of `export --gguf`.
+    ///
+    /// If the folder holds both a predictor and the language model that lost to it, the predictor answers.
+    public init(contentsOf url: URL, cores: Cores = .all) async throws {
+        self = try await ModelError.catching(as: .invalidModel, property: "url") { try await Self.open(url, cores: cores) }
+    }
+
+    private static func open(_ url: URL, cores: Cores) async throws -> ImprovedModel {
+        let predictorFolder = try Predictor.folder(inExport: url)
+        guard let card = try JobCard.read(in: try CardSource(url)) else {
+            throw BadInput("'\(url.path.shown)' has no \(JobCard.fileName); name the folder of an exported model that has learned rows")
+        }
+        let origin = ExportedFiles(url: url)
+        if let predictorFolder {
+            let predictor = try Predictor(folder: predictorFolder, cores: cores)
+            return ImprovedModel(predictor, named: predictor.name, card: card, rule: card.predictorSure, origin: origin)
+        }
+        if card.isPlayed { throw BadInput("'\(url.path.shown)' learned episodes, not single responses; serve it to your agent") }
+        let model = try ModelDirectory(url, weights: .frozen)
+        let format = try ConversationFormat(named: card.conversation ?? ConversationFormat.automatic, template: model.chatTemplate)
+        var conversation = try ConversationEncoder(format, tokenizer: model.tokenizer)
+        // Without a format in the card, the exported chat template writes the instruction itself.
+        if card.conversation != nil { conversation = conversation.instructed(card.instruction) }
+        let policy = EmbeddedPolicy(model, name: url.path, conversation: conversation, cores: cores)
+        await policy.setGreedyPenalty(card.frequencyPenalty)
+        let answerer = try TextAnswerer(policy, card: card, kind: card.job.kind, isFlat: card.job.columns.isFlat == true)
+        return ImprovedModel(answerer, named: languageModel, card: card, rule: card.sure, origin: origin)
+    }
+}
+
+/// An export on disk, which is exported again by copying it.
+private struct ExportedFiles: ModelOrigin {
+    let url: URL
+
+    func export(to folder: URL) throws { try FileManager.default.copyItem(at: url.resolvingSymlinksInPath(), to: folder) }
+}

@@ -1,0 +1,122 @@
+package import Autodidact
+public import Foundation
+import TaskLibrary
+import Texts
+
+/// The model that an improvement has made, whichever learner won: a predictor or a language model.
+///
+/// ```swift
+/// let model = try await ImprovedModel(contentsOf: folder)
+/// let answer = try await model.answer("Where is my parcel?")
+/// print(answer.response, answer.confidence ?? 0, answer.isSure)
+/// ```
+///
+/// It answers as `autodidact apply` does, and many tasks may ask it at once. The module `Improvement` adds the methods that train one.
+/// All methods throw `ModelError`, or `CancellationError` if their task is cancelled.
+public struct ImprovedModel: Sendable {
+    /// The kind of model, such as `fine-tuned encoder` or `language model`.
+    public let name: String
+    package let card: JobCard
+    package let origin: any ModelOrigin
+    private let answering: any Answering
+    private let rule: SureRule?
+
+    /// The `name` of any language model.
+    package static let languageModel = "language model"
+
+    package init(_ answering: any Answering, named name: String, card: JobCard, rule: SureRule?, origin: any ModelOrigin) {
+        self.answering = answering
+        self.name = name
+        self.card = card
+        self.rule = rule
+        self.origin = origin
+    }
+
+    /// The labels or the types of entity that it knows; empty for other jobs.
+    public var labels: [String] {
+        guard let codec = card.job.codec, codec.kind != .passage, name != Self.languageModel || card.job.labels.isEmpty else {
+            return card.job.labels
+        }
+        return codec.names
+    }
+
+    /// The columns that its questions are made of; empty if its rows had a standard form, such as `prompt` or `messages`.
+    public var inputColumns: [String] { card.job.columns.prompt }
+
+    /// The share of its sure answers that is certified to be right; nil if nothing was certified, so that no answer is sure.
+    public var certifiedAccuracy: Double? { rule?.threshold == nil ? nil : rule?.accuracy }
+
+    /// Answers a text, as if it stood in the column that the model has learned from.
+    public func answer(_ text: String) async throws -> ModelAnswer { try Self.only(try await answers(to: [text]), for: "text") }
+
+    /// Answers a row that has the model's `inputColumns`, such as a struct or a dictionary.
+    public func answer(row: some Encodable) async throws -> ModelAnswer { try Self.only(try await answers(toRows: [row]), for: "row") }
+
+    /// Answers the last message of a conversation; the answer is not sure if the system message or the tools are those of another job.
+    public func answer(_ conversation: AskedConversation) async throws -> ModelAnswer {
+        guard conversation.turns.contains(where: { $0.speaker == .user }) else { return try Self.only([nil], for: "conversation") }
+        let own = card.job.question(in: Inquiry(conversation), instruction: card.instruction)
+        var answer = try Self.only(try await answers(toQuestions: [own ?? conversation]), for: "conversation")
+        if own == nil { answer.isSure = false }
+        return answer
+    }
+
+    /// Answers many texts, faster than one by one; the answer is nil for a text that is empty, or too long for a language model.
+    public func answers(to texts: [String]) async throws -> [ModelAnswer?] {
+        guard inputColumns.count <= 1 else {
+            let message = "the model reads \(card.job.columns.promptInWords), so one text is not enough; give them to answer(row:)"
+            throw ModelError(.invalidArgument, message, property: "text")
+        }
+        return try await answers(toRows: texts.map { [inputColumns.first ?? "prompt": $0] })
+    }
+
+    /// Answers many rows, faster than one by one; the answer is nil for a row that is empty, or too long for a language model.
+    public func answers(toRows rows: some Sequence<some Encodable>) async throws -> [ModelAnswer?] {
+        let questions = try rows.enumerated().map { index, row in
+            do { return try question(in: row) } catch {
+                throw ModelError(.invalidRows, "rows[\(index)]: \(errorMessage(for: error))", property: "rows", row: index)
+            }
+        }
+        return try await answers(toQuestions: questions)
+    }
+
+    /// Writes the model into a new folder, which `init(contentsOf:cores:)` and the commands of `autodidact` can open.
+    public func export(to folder: URL) async throws {
+        if FileManager.default.fileExists(atPath: folder.path) {
+            throw ModelError(.invalidArgument, "'\(folder.path.shown)' exists already; name a new folder", property: "folder")
+        }
+        try await ModelError.catching(as: .failed) { try await origin.export(to: folder) }
+    }
+
+    private func answers(toQuestions questions: [AskedConversation?]) async throws -> [ModelAnswer?] {
+        try await ModelError.catching(as: .failed) { try await answering.answers(toPresent: questions, markedBy: rule) }
+    }
+
+    /// The conversation of a row; nil if its prompt is empty.
+    private func question(in row: some Encodable) throws -> AskedConversation? {
+        let text = String(decoding: try JSONEncoder().encode(row), as: UTF8.self)
+        guard case .object(let members) = try JSONNode.read(text, keepsNumbers: true) else {
+            throw BadInput("the row has no columns; give a struct or a dictionary")
+        }
+        // An empty cell is no fault, but a misspelled name would pass for one.
+        let filled = members.mapValues { _ in JSONNode.bool(true) }
+        for column in inputColumns where (JobColumns.value(of: column, in: members) ?? JobColumns.value(of: column, in: filled)) == nil {
+            throw BadInput("the row lacks '\(column.shown)', which the model reads; add it, even if it is empty")
+        }
+        return try card.job.columnsOfNewRows.conversation(in: members, kind: card.job.kind)
+    }
+
+    private static func only(_ answers: [ModelAnswer?], for property: String) throws(ModelError) -> ModelAnswer {
+        guard let answer = answers[0] else {
+            let message = "the \(property) is empty, or leaves the model no room for a response; fill or shorten it"
+            throw ModelError(.unanswerable, message, property: property)
+        }
+        return answer
+    }
+}
+
+/// The place that holds the files of an `ImprovedModel`.
+package protocol ModelOrigin: Sendable {
+    /// Writes the model into a folder that does not exist yet.
+    func export(to folder: URL) async throws
+}

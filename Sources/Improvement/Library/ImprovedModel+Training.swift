@@ -1,0 +1,170 @@
+import Autodidact
+public import Composition
+import Foundation
+public import Reports
+public import RunStore
+
+extension ImprovedModel {
+    /// Learns from rows in memory within a time limit, as `autodidact improve` learns from a file, and returns the winner.
+    ///
+    /// ```swift
+    /// let rows = [["text": "Where is my parcel?", "category": "delivery"], ["text": "I paid twice.", "category": "billing"]]
+    /// let model = try await ImprovedModel.train(on: rows, seconds: 120) { $0.sure = 0.95 }
+    /// ```
+    ///
+    /// If the task is cancelled, the result is the best model so far, which is untested. Without one, it throws `CancellationError`.
+    ///
+    /// - Parameters:
+    ///   - rows: Structs or dictionaries, whose members are the columns.
+    ///   - store: The store that records the improvement and its report; nil for a temporary one, which is removed with the model.
+    ///   - configure: Sets further options, such as `fields` or `sure`.
+    /// - Throws: `ModelError`.
+    public static func train(
+        on rows: some Sequence<some Encodable>, seconds: Double = ImprovementRequest.defaultSeconds, in store: RunStore? = nil,
+        environment: RunEnvironment = RunEnvironment(), configure: (inout ImprovementRequest) -> Void = { _ in }
+    ) async throws -> ImprovedModel {
+        try await Training(on: rows, seconds: seconds, in: store, environment: environment, configure: configure).model
+    }
+
+    /// An improvement that runs in the background, as a sequence of its events.
+    ///
+    /// ```swift
+    /// let training = try ImprovedModel.Training(on: [["text": "I paid twice.", "category": "billing"]], seconds: 120)
+    /// for await event in training {
+    ///     if case .trial(let trial) = event, trial.value > 0.95 { training.stop() }
+    /// }
+    /// let model = try await training.model
+    /// ```
+    ///
+    /// The sequence ends with the training, and is for one reader. Cancelling the task that reads it or awaits `model` stops the training.
+    public struct Training: AsyncSequence, Sendable {
+        /// A step of an improvement.
+        public enum Event: Sendable {
+            /// The rows were accepted, and the improvement has this id in its store.
+            case began(id: String)
+            /// A model was scored on the held-out rows.
+            case trial(ImprovementResult.Trial)
+            /// A stage of the language model has ended.
+            case stage(ImprovementResult.Stage)
+            /// A line for people, such as `autodidact improve` prints.
+            case message(String)
+        }
+
+        /// The receiver of the events of the improvement that this task runs.
+        @TaskLocal static var observer: AsyncStream<Event>.Continuation?
+
+        private let events: AsyncStream<Event>
+        private let task: Task<ImprovedModel, any Error>
+
+        /// Starts an improvement; the arguments are those of `train`.
+        ///
+        /// - Throws: `ModelError` if a row cannot be encoded. All later errors come from `model`.
+        public init(
+            on rows: some Sequence<some Encodable>, seconds: Double = ImprovementRequest.defaultSeconds, in store: RunStore? = nil,
+            environment: RunEnvironment = RunEnvironment(), configure: (inout ImprovementRequest) -> Void = { _ in }
+        ) throws {
+            let file = try MemoryRows(rows, notify: environment.notify)
+            var request = ImprovementRequest(file: file.path, seconds: seconds)
+            configure(&request)
+            guard request.file == file.path else {
+                throw ModelError(.invalidArgument, "the rows take the place of `file`; leave it as it is", property: "file")
+            }
+            let (events, observer) = AsyncStream.makeStream(of: Event.self)
+            var reporting = environment
+            reporting.notify = { [path = file.path] line in
+                let message = LibraryWording(line, rowsAt: path).text
+                environment.notify(message)
+                observer.yield(.message(message))
+            }
+            let task = Task { [request, reporting] in
+                defer { observer.finish() }
+                do {
+                    return try await Self.$observer.withValue(observer) {
+                        try await Self.run(request, on: file, in: store, environment: reporting)
+                    }
+                } catch let error where !(error is CancellationError) {
+                    throw ModelError(error, rowsAt: file.path)
+                }
+            }
+            observer.onTermination = { if case .cancelled = $0 { task.cancel() } }
+            self.events = events
+            self.task = task
+        }
+
+        /// The winner, once the training has ended; after a stop, the best model so far, which is untested.
+        ///
+        /// - Throws: `ModelError`, or `CancellationError` if it was stopped before any model had learned.
+        public var model: ImprovedModel {
+            get async throws {
+                try await withTaskCancellationHandler {
+                    try await task.value
+                } onCancel: {
+                    task.cancel()
+                }
+            }
+        }
+
+        /// Stops the training soon; in a store of your own, `ImprovementRequest.resume` can continue it.
+        public func stop() { task.cancel() }
+
+        /// The events since the start.
+        public func makeAsyncIterator() -> AsyncStream<Event>.Iterator { events.makeAsyncIterator() }
+
+        private static func run(_ request: ImprovementRequest, on file: MemoryRows, in given: RunStore?, environment: RunEnvironment)
+            async throws -> ImprovedModel
+        {
+            let store = try given ?? RunStore(folder: file.folder.url.appendingPathComponent("store"))
+            var id: String?
+            var best: String
+            do {
+                best = try await request.run(in: store, environment: environment) {
+                    id = $0
+                    observer?.yield(.began(id: $0))
+                }.id
+            } catch is CancellationError {
+                guard let id, let name = try bestSoFar(of: id, in: store) else { throw CancellationError() }
+                best = name
+            }
+            // A task of its own is not cancelled with this one.
+            return try await Task { [best] in
+                try await open(best, in: store, environment: environment.with(store), keeping: given == nil ? file.folder : nil)
+            }.value
+        }
+
+        /// The name of the best model of a stopped improvement: its predictor, or else its last kept stage; nil if it has neither.
+        private static func bestSoFar(of id: String, in store: RunStore) throws -> String? {
+            if try store.winner(named: id) != nil { return id }
+            return try ImprovementFolder(named: id, in: store).record().stages.last(where: \.summary.isPromoted)?.summary.runID
+        }
+    }
+}
+
+/// Rows from memory as a temporary file of JSON lines, so that they are read exactly as a user's file is.
+private struct MemoryRows: Sendable {
+    let folder: ScratchFolder
+
+    var path: String { folder.url.appendingPathComponent("rows.jsonl").path }
+
+    init(_ rows: some Sequence<some Encodable>, notify: @escaping @Sendable (String) -> Void) throws(ModelError) {
+        let encoder = JSONEncoder()
+        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
+        var lines = Data()
+        for (index, row) in rows.enumerated() {
+            let line: Data
+            do { line = try encoder.encode(row) } catch {
+                throw ModelError(
+                    .invalidRows, "rows[\(index)] cannot be encoded: \(errorMessage(for: error))", property: "rows", row: index)
+            }
+            guard line.first == UInt8(ascii: "{") else {
+                throw ModelError(.invalidRows, "rows[\(index)] has no columns; give a struct or a dictionary", property: "rows", row: index)
+            }
+            lines += line + [UInt8(ascii: "\n")]
+        }
+        do {
+            folder = try ScratchFolder(notify: notify)
+            try lines.write(to: URL(fileURLWithPath: path))
+        } catch {
+            throw ModelError(.failed, "the rows cannot be written to a temporary folder: \(errorMessage(for: error))")
+        }
+    }
+}
