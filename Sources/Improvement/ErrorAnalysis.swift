@@ -3,7 +3,6 @@ import Composition
 import Foundation
 import Reports
 import TaskLibrary
-import Texts
 
 /// Turns the episodes of the final test into scores, accuracy by label or field, confusions, errors and doubtful given answers.
 struct ErrorAnalysis {
@@ -35,9 +34,7 @@ struct ErrorAnalysis {
     /// The improved model's episodes; those without a verdict count as wrong.
     private var judged: [Episode] { measured.after }
     /// Whether the probability of a response says anything about its being right.
-    private var hasConfidence: Bool {
-        kind != .text && kind != .scores && (measured.predictor == nil || job.job.header.codec?.kind != .score)
-    }
+    private var hasConfidence: Bool { !kind.traits.isGraded && (measured.predictor == nil || job.job.header.codec?.kind != .score) }
 
     /// The figures of the result; the caller adds the improvement's names, stages and times.
     func result(beside baselines: Baselines, isChanged: Bool) async -> ImprovementResult {
@@ -135,71 +132,11 @@ struct ErrorAnalysis {
         }
     }
 
-    /// The labels of a response, or its entity types with their spans; nil if it cannot be read so.
-    private func items(of response: String, in row: Job.Row) -> [String: [Range<Int>]]? {
-        guard let codec = job.job.header.codec else { return nil }
-        var answered = row
-        answered.response = response
-        answered.reference = response
-        switch codec.target(of: answered) {
-        case .labels(let labels)?: return Dictionary(labels.map { (codec.names[$0], [Range<Int>]()) }) { first, _ in first }
-        case .spans(let spans)?: return Dictionary(grouping: spans) { codec.names[$0.type] }.mapValues { $0.map(\.range) }
-        default: return nil
-        }
-    }
-
-    /// The expected and the answered side of an error in one label or entity type.
-    static func confusion(of name: String, _ expected: [String: [Range<Int>]], _ answered: [String: [Range<Int>]]) -> [String] {
-        guard let spans = expected[name] else { return ["no \(name)", name] }
-        let missed = spans.filter { answered[name]?.contains($0) != true }
-        let other = answered.filter { $0.value.contains(where: missed.contains) }.keys.min()
-        return [name, other ?? (answered[name] == nil ? "no \(name)" : "other spans")]
-    }
-
     private func partsAndConfusions() -> ([ImprovementResult.Part], [ImprovementResult.Confusion]) {
         var (parts, confusions) = ([String: (n: Int, right: Int)](), [[String]: Int]())
-        func count(_ part: String?, isRight: Bool, confusion: @autoclosure () -> [String]) {
-            if let part { parts[part] = ((parts[part]?.n ?? 0) + 1, (parts[part]?.right ?? 0) + (isRight ? 1 : 0)) }
-            if !isRight { confusions[confusion(), default: 0] += 1 }
-        }
-        for episode in judged where kind != .preferences && kind != .text && kind != .scores {
-            let (reference, isRight) = (episode.problem.reference, episode.verdict.isCorrect)
-            if job.job.header.harness != nil {
-                // The verdict of the rows' verifier follows a quotation of the agent's output.
-                let reason = episode.verdict.feedback.replacing(#/^output ending '.*?': /#, with: "")
-                let feedback = reason.split(separator: ":").first.map(String.init) ?? "a wrong outcome"
-                count(nil, isRight: isRight, confusion: ["the goal", feedback])
-            } else if kind == .objects, case .object(let expected)? = JSONValueVerifier.value(in: reference) {
-                guard case .object(let answered)? = JSONValueVerifier.value(in: episode.response) else {
-                    count(nil, isRight: false, confusion: ["an object", "no valid JSON object"])
-                    for field in expected.keys { parts[field] = ((parts[field]?.n ?? 0) + 1, parts[field]?.right ?? 0) }
-                    continue
-                }
-                for field in Set(expected.keys).union(answered.keys) {
-                    let error =
-                        answered[field] == nil ? "field is missing" : expected[field] == nil ? "field should be absent" : "another value"
-                    count(field, isRight: expected[field] == answered[field], confusion: [field, error])
-                }
-            } else if kind == .passages {
-                let isAnswerable = job.row(of: episode.problem)?.response != PassageVerifier.noAnswer
-                let answered = episode.response.withoutOuterSpace == PassageVerifier.noAnswer ? "no answer" : "a wrong text"
-                count(
-                    isAnswerable ? "answerable" : "unanswerable", isRight: isRight,
-                    confusion: [isAnswerable ? "an answer" : "no answer", answered])
-            } else if kind == .labelSets || kind == .entities || job.job.header.codec?.kind == .entities {
-                guard let row = job.row(of: episode.problem), let expected = items(of: row.shownAnswer, in: row) else { continue }
-                let answered = isRight ? expected : items(of: episode.response, in: row) ?? [:]
-                for name in Set(expected.keys).union(answered.keys) {
-                    count(name, isRight: expected[name] == answered[name], confusion: Self.confusion(of: name, expected, answered))
-                }
-            } else if [.queries, .programs].contains(kind) {
-                let feedback = episode.verdict.feedback.split(separator: ":").prefix(2).joined(separator: ":")
-                count(nil, isRight: isRight, confusion: [kind == .queries ? "the right rows" : "passed tests", feedback])
-            } else {
-                let answer = kind == .labels ? episode.response : job.answer(in: episode.response, to: episode.problem.question)
-                count(
-                    [.labels, .choices].contains(kind) ? reference : nil, isRight: isRight, confusion: [reference, answer ?? "no answer"])
-            }
+        for part in judged.flatMap(job.parts) {
+            if let name = part.name { parts[name] = ((parts[name]?.n ?? 0) + 1, (parts[name]?.right ?? 0) + (part.isRight ? 1 : 0)) }
+            if !part.isRight, let confusion = part.confusion { confusions[confusion, default: 0] += 1 }
         }
         func order(_ part: ImprovementResult.Part) -> (Double, String) { (Double(part.right) / Double(part.n), part.name) }
         let ranked = parts.map { ImprovementResult.Part(name: $0, n: $1.n, right: $1.right) }.sorted { order($0) < order($1) }

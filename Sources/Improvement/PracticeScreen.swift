@@ -95,11 +95,10 @@ extension Job {
     /// Whether the rows show no way to their answers: they have only a check, or only bare results.
     var needsPractice: Bool {
         guard header.kind != .preferences, header.harness == nil, header.labels.isEmpty else { return false }
-        // A program searches for calculations, which needs no right sample.
-        if header.kind == .calculations && header.verifier == nil { return false }
+        if header.kind.traits.search == .byEnumeration && header.verifier == nil { return false }
         let given = answered(.train).filter { $0.response != nil }
         if given.isEmpty { return true }
-        guard let verifier = header.verifier else { return [.numbers, .math].contains(header.kind) && !hasWorkedSolutions }
+        guard let verifier = header.verifier else { return header.kind.traits.isDerivedInSteps && !hasWorkedSolutions }
         return VerifierName(verifier)?.kind.card.judge == .program && given.allSatisfy(\.isAnswerAlone)
             && 2 * given.count(where: { $0.shownAnswer.count <= Self.longestBareResult }) > given.count
     }

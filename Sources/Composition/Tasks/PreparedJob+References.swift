@@ -14,7 +14,7 @@ extension PreparedJob {
     /// - Throws: `CancellationError`.
     package mutating func unlearnReferences(host: ProgramHost) async throws {
         guard let name = job.header.verifier, VerifierName(name)?.kind.card.judge == .program, job.header.harness == nil,
-            job.header.kind == .shortAnswers || job.header.kind == .labels
+            job.header.kind.traits.hasPlainAnswers
         else { return }
         // A column `solution` holds responses for an executable, but TRL's functions take their reference from it.
         let isFunction = ProgramName(name).isRewardFunction

@@ -298,13 +298,10 @@ package struct PreparedJob: Sendable {
     }
 
     /// Whether the answers are results that do not show the length of the steps that lead to them.
-    var hasBareResults: Bool { [.numbers, .math, .choices].contains(job.header.kind) }
+    var hasBareResults: Bool { job.header.kind.traits.mayHaveWorkedSolutions }
 
     /// The tokens that a model may need to answer in its own words.
-    private func room(for policy: any Policy) -> Int {
-        let isReasoned = hasBareResults || [.programs, .calculations].contains(job.header.kind)
-        return min(isReasoned ? 512 : 64, policy.contextLength / 2)
-    }
+    private func room(for policy: any Policy) -> Int { min(job.header.kind.traits.needsRoomToReason ? 512 : 64, policy.contextLength / 2) }
 }
 
 extension OpenRows {

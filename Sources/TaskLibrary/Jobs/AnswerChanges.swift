@@ -24,7 +24,7 @@ struct AnswerChanges {
         if let names = header.columns.answers { return columnNotes(in: names) }
         if header.judgesShortAnswers { return listNotes + overruledNotes }
         if header.readsImpossible { return overruledNotes }
-        if [JobKind.numbers, .math, .choices].contains(header.kind), header.verifier == nil, let column = header.columns.solution {
+        if header.kind.traits.mayHaveWorkedSolutions, header.verifier == nil, let column = header.columns.solution {
             return solutionNotes(in: column)
         }
         guard header.kind == .objects, header.verifier == nil else { return [] }
@@ -69,7 +69,7 @@ struct AnswerChanges {
             if response.hasPrefix(WorkedSolution.cleaned(given)) { return false }
             // An answer that is itself a worked solution takes precedence over the column.
             let answer: String = header.columns.readableAnswer(in: fields)?.value.anything ?? ""
-            return header.kind == .choices || !WorkedSolution.isWorked(answer)
+            return !header.kind.traits.isDerivedInSteps || !WorkedSolution.isWorked(answer)
         }
     }
 

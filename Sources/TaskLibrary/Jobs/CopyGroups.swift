@@ -27,8 +27,7 @@ struct CopyGroups {
     private static func item(of row: Job.Row, in header: Job.Header) -> NearCopies.Item {
         // A user's program may judge by any column.
         guard let reference = row.reference, !reference.isEmpty || row.columns == nil else { return ("", nil) }
-        // Copies of a text have slightly different summaries, offsets or ratings.
-        var shared = [[.text, .entities, .scores].contains(header.kind) ? "" : reference]
+        var shared = [header.kind.traits.variesAmongCopies ? "" : reference]
         let turns: [String] = row.conversation?.dialogueTurns.map(\.text) ?? [row.prompt]
         let text = turns.last ?? ""
         // A long history, premise or document must not outweigh the short text that is asked about it.

@@ -3,76 +3,6 @@ import Foundation
 public import Randomness
 import Texts
 
-/// The kinds of job that `improve` recognises in a file's rows.
-public enum JobKind: String, Sendable, Hashable, Codable, CaseIterable {
-    /// Each answer is one of a fixed set of labels.
-    case labels
-    /// Names, dates and other short texts.
-    case shortAnswers = "short-answers"
-    /// JSON objects or lists, compared by value.
-    case objects
-    /// Numbers, with or without a worked solution.
-    case numbers
-    /// Mathematical expressions, with or without a worked solution.
-    case math
-    /// Multiple choice.
-    case choices
-    /// SQL queries, compared by the rows that they return.
-    case queries
-    /// Python programs with tests.
-    case programs
-    /// Pairs of a chosen and a rejected response.
-    case preferences
-    /// Calls of tools, among which some rows may answer in words.
-    case toolCalls = "tool-calls"
-    /// Free text, such as summaries, replies and translations, compared with one or several references.
-    case text
-    /// Any number of labels from a fixed set, in any order.
-    case labelSets = "label-sets"
-    /// Numbers on a scale, of which a close one is better than a distant one.
-    case scores
-    /// Typed parts of the prompt, as spans or as a tag for each token.
-    case entities
-    /// Questions on a passage, of which some may have no answer.
-    case passages
-    /// Numbers for which the model writes an arithmetic expression.
-    case calculations
-    /// Texts that must be equal character by character.
-    case exact
-
-    /// The name of the verifier that judges responses.
-    public var verifier: String {
-        switch self {
-        case .labels: "label"
-        case .shortAnswers: AnswerRule.stated.rawValue
-        case .objects: "json"
-        case .numbers: AnswerRule.number.rawValue
-        case .math: AnswerRule.math.rawValue
-        case .choices: AnswerRule.choice.rawValue
-        case .queries: "sql"
-        case .programs: "python-tests"
-        case .toolCalls: "tool-calls"
-        case .preferences: AnswerRule.exact.rawValue
-        case .text: "text"
-        case .labelSets: "label-set"
-        case .scores: "score"
-        case .entities: "entities"
-        case .passages: "passage"
-        case .calculations: "calculation"
-        case .exact: "verbatim"
-        }
-    }
-
-    /// The oldest format in which a job file of this kind is written.
-    fileprivate var format: Int {
-        switch self {
-        case .labels, .shortAnswers, .objects, .numbers, .math, .choices, .queries, .programs, .preferences, .toolCalls: 2
-        case .text, .labelSets, .scores, .entities, .calculations, .exact: 5
-        case .passages: 7
-        }
-    }
-}
-
 /// A user's rows, prepared for learning: recognised, cleaned and split.
 ///
 /// It is stored as a job file, which `run --task` reads. So the stages of an improvement do not depend on the user's files staying put.
@@ -86,7 +16,7 @@ package struct Job: Sendable, Hashable {
         /// The name of the user's file, without folders.
         package var name: String
         package var kind: JobKind {
-            didSet { autodidactJob = max(kind.format, autodidactJob) }
+            didSet { autodidactJob = max(kind.traits.format, autodidactJob) }
         }
         /// A job with labels that end at the token limit has format 8.
         package var columns: JobColumns {
@@ -146,7 +76,7 @@ package struct Job: Sendable, Hashable {
             self.kind = kind
             self.columns = columns
             self.labels = labels
-            autodidactJob = kind.format
+            autodidactJob = kind.traits.format
         }
 
         /// Removes the parts of format 8 once no predictor is trained or served, so that the job has its earlier hash.
@@ -154,8 +84,11 @@ package struct Job: Sendable, Hashable {
             columns.template?.limit = nil
             guard autodidactJob == 8 else { return }
             codec = nil
-            autodidactJob = max(kind.format, keepsColumns == true ? 6 : verifier != nil ? 4 : harness != nil ? 3 : 2)
+            autodidactJob = max(kind.traits.format, keepsColumns == true ? 6 : verifier != nil ? 4 : harness != nil ? 3 : 2)
         }
+
+        /// The kind in words, to complete "The rows were taken for …".
+        package var kindName: String { kind.definition.name(in: self) }
 
         /// The name of the verifier that judges responses.
         package var verifierName: String { isUnverified == true ? TaskFile.noVerifier : verifier ?? kind.verifier }
@@ -232,6 +165,8 @@ package struct Job: Sendable, Hashable {
     package var header: Header
     package var rows: [Row]
 
+    /// The newest format of job files: that of the header's fields, unless a kind has a newer one.
+    private static let newestFormat: Int = JobKind.allCases.reduce(8) { max($0, $1.traits.format) }
     private static let beginning = Array(#"{"autodidactJob":"#.utf8)
 
     /// Whether the bytes are those of a job file.
@@ -258,7 +193,7 @@ package struct Job: Sendable, Hashable {
         guard header.keepsColumns == true else { return self }
         var job = self
         job.header.keepsColumns = nil
-        job.header.autodidactJob = max(header.kind.format, header.verifier != nil ? 4 : header.harness != nil ? 3 : 2)
+        job.header.autodidactJob = max(header.kind.traits.format, header.verifier != nil ? 4 : header.harness != nil ? 3 : 2)
         for index in rows.indices { job.rows[index].columns = nil }
         return job
     }
@@ -291,12 +226,14 @@ extension Job {
         let (lines, decoder) = (bytes.split(separator: UInt8(ascii: "\n")).map { Data($0) }, JSONDecoder())
         do {
             header = try decoder.decode(Header.self, from: lines.first ?? Data())
-            rows = 1...8 ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
+            rows = 1...Self.newestFormat ~= header.autodidactJob ? try lines.dropFirst().map { try decoder.decode(Row.self, from: $0) } : []
         } catch {
             throw JobError("\(name): the job file is damaged; let 'autodidact improve' write a new one from your rows")
         }
-        guard 1...8 ~= header.autodidactJob else {
-            throw JobError("\(name): the job file has format \(header.autodidactJob), and this program reads 1 to 8; use a newer release")
+        guard 1...Self.newestFormat ~= header.autodidactJob else {
+            throw JobError(
+                "\(name): the job file has format \(header.autodidactJob), and this program reads 1 to \(Self.newestFormat); "
+                    + "use a newer release")
         }
     }
 }

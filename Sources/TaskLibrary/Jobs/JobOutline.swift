@@ -60,7 +60,7 @@ extension Job.Header {
             kind = keepsKind ? found : .shortAnswers
             if own == nil { remark = survey.otherReading(than: found) }
         }
-        if kind == .objects || kind == .entities || own != nil {
+        if kind.traits.mayStateOffsets || own != nil {
             let known = columns
             let answers = stride(from: 0, to: rows.count, by: rows.count / 200 + 1).compactMap { known.readableAnswer(in: rows[$0])?.value }
             if columns.joinsTokens != true, answers.contains(where: EntityAnswer.hasOffsets) { columns.keepsText = true }

@@ -175,7 +175,7 @@ package struct JobReader {
         let answered = Set(rows.filter { $0.reference != nil }.map(\.line))
         let isTrained = !options.isTestOnly && !options.areGoals
         let readsColumn = isTrained && !columns.named.map(JobColumns.key).contains(SplitMarks.column)
-        let votes = options.learnsByVotes && SplitMarks.votedKinds.contains(job.header.kind)
+        let votes = options.learnsByVotes && job.header.kind.traits.isLearnedByVotes
         let unanswered: Set<Int> = votes ? Set(rows.map(\.line)).subtracting(answered) : []
         var marks = SplitMarks(
             of: sources.filter { answered.contains($0.source.number) }, questions: sources.filter { unanswered.contains($0.source.number) },
@@ -329,9 +329,8 @@ package struct JobReader {
             notes.append("\(counted(gaps.count, "row")) left out whose answer marks a missing value, such as '\(first.mark)' (\(place))")
         }
         if let first = faults.first {
-            // These kinds are recognised if nine answers of ten are numbers.
-            let isNumeric = [JobKind.numbers, .scores, .calculations].contains(job.header.kind)
-            guard TaskRows.mayOmit(faults.count, besides: rows.count) || isNumeric && 9 * faults.count <= rows.count else {
+            let areTolerated = job.header.kind.traits.toleratesNonNumbers && 9 * faults.count <= rows.count
+            guard TaskRows.mayOmit(faults.count, besides: rows.count) || areTolerated else {
                 throw TaskFileError(file: name, line: first.line, unit: unit, fault: first.fault, others: faults.count - 1)
             }
             notes.append(

@@ -77,52 +77,31 @@ struct JobRowReader {
         }
         // The verifier reads a row that states its prompt and its answer in the plainest way.
         let field = reading.fields.answer ?? RowFields.defaultAnswer
-        if header.kind != .choices && header.kind != .queries { members = [:] }
+        let kind = header.kind.definition
+        if !kind.traits.readsOtherColumns { members = [:] }
         (members["prompt"], members[field]) = (.string(question.conversation.question), answer.value)
-        let isWorked = [.numbers, .math].contains(header.kind) && WorkedSolution.isWorked(answer.value.anything)
+        let isWorked = kind.traits.isDerivedInSteps && WorkedSolution.isWorked(answer.value.anything)
         if isWorked && reading.fields.answer == nil { (members[field], members["solution"]) = (nil, answer.value) }
         let reference = try verifier.read(try WrittenRow(members, as: reading)).reference
         let solution = isWorked ? answer.value.anything : columns.solution.flatMap { fields.solution(in: $0) }
         row.reference = reference
         if needsSolution && solution == nil { return row }
-        row.response = response(reference: reference, answer: answer, solution: solution, source: source)
+        var given = GivenAnswer(stated: answer, reference: reference, solution: solution, columns: columns, source: source)
+        row.response = kind.response(for: given)
         // A solution in a column of its own may mark another result than the row's answer.
         if !isWorked, solution != nil, let verifier = verifier as? AnswerVerifier, let worked = row.response {
             let problem = Problem(task: "", canonical: "", prompt: row.prompt, reference: reference, level: 1)
             if !verifier.verdict(on: worked, for: problem).isCorrect {
-                row.response = response(reference: reference, answer: answer, solution: nil, source: source)
+                given.solution = nil
+                row.response = kind.response(for: given)
             }
         }
         return row
     }
 
     /// The answer that a row states, in its column or in the other ways that the kind has.
-    private func answer(in fields: JobFields) throws(TaskFileFault) -> (field: String, value: JSONNode)? {
-        let stated = try header.columns.answer(in: fields)
-        switch header.kind {
-        case .text, .shortAnswers:
-            let name = JobFields.referencesName
-            guard !header.columns.prompt.contains(name), let listed = fields[name]?.spelled else { return stated }
-            guard let stated, JobColumns.key(stated.field) != name else { return (name, listed) }
-            // A list that lacks the answer may hold its sources.
-            guard header.kind == .text, let others = listed.elements, others.contains(stated.value) else { return stated }
-            return (stated.field, .array([stated.value] + others))
-        case .passages:
-            let isMarkedByBlank = stated == nil && blankIsUnanswerable
-            if fields.isImpossible ?? isMarkedByBlank { return (RowFields.defaultAnswer, .array([])) }
-            return stated
-        case .calculations:
-            guard let stated else {
-                guard let column = header.columns.solution, fields.solution(in: column) != nil else { return nil }
-                return fields[column].map { (column, $0) }
-            }
-            // A value may have its unit in parentheses.
-            let parts = stated.value.anything.split(separator: "(" as Character)
-            guard parts.count == 2, let first = parts[1].first, !first.isNumber, !" .+-−".contains(first) else { return stated }
-            return (stated.field, .string(String(parts[0]).withoutOuterSpace))
-        default:
-            return stated
-        }
+    private func answer(in fields: JobFields) throws(TaskFileFault) -> AnswerField? {
+        header.kind.definition.answer(in: fields, stated: try header.columns.answer(in: fields), reader: self)
     }
 
     /// A row with the reference that the user's own verifier reads in it.
@@ -170,62 +149,11 @@ struct JobRowReader {
         return verdict.reward == nil ? verdict.feedback : nil
     }
 
-    /// The response that a model is to learn.
-    private func response(reference: String, answer: (field: String, value: JSONNode), solution: String?, source: RowFile.Row) -> String? {
-        let worked = solution.map(WorkedSolution.cleaned)
-        switch header.kind {
-        case .numbers: return worked.map { AnswerRule.number.concluding($0, with: reference) } ?? reference
-        case .math: return worked.map { AnswerRule.math.concluding($0, with: reference) } ?? "\\boxed{\(reference)}"
-        case .choices: return worked.map { AnswerRule.choice.concluding($0, with: reference) } ?? reference
-        case .objects, .labelSets, .entities:
-            if let names = header.columns.answers, case .object(let members) = answer.value {
-                let values: [String] = names.compactMap { members[$0] }.map { JSONNode.spaced($0.text) }
-                return JSONLine.object(keys: names.filter { members[$0] != nil }, values: values)
-            }
-            if header.kind != .objects, case .string(let cell) = answer.value.spelled { return cell.withoutMarks.withoutOuterSpace }
-            // The members keep the order in which the user wrote them, which is often that of the text.
-            let written =
-                if case .string(let text) = answer.value { text.withoutOuterSpace } else { Self.written(answer.field, of: source) }
-            // Programs rely on responses of objects having no null members; `AnswerChanges` reports that.
-            let keepsNulls = header.kind != .objects
-            return written.flatMap { (try? JSONNode.read($0)) == nil ? nil : JSONNode.spaced($0, keepsNulls: keepsNulls) }
-                ?? JSONNode.spaced(header.kind == .objects ? reference : answer.value.spelled.text)
-        case .queries:
-            return answer.value.anything.withoutOuterSpace
-        case .shortAnswers:
-            return RightAnswers.all(in: answer.value).first?.anything.withoutMarks.withoutOuterSpace
-        case .labels:
-            return answer.value.anything.withoutMarks.withoutOuterSpace
-        case .scores:
-            // The verifier would misread a response with the file's decimal comma.
-            let written = answer.value.anything.withoutOuterSpace
-            return ScoreVerifier.number(in: written) == ScoreVerifier.number(in: reference) ? written : reference
-        case .calculations:
-            let expression = (solution ?? answer.value.anything).withoutOuterSpace
-            // Beside a column of equations, an answer such as 3/4 is a result.
-            if solution == nil, header.columns.solution != nil, expression.wholeMatch(of: /-?[0-9]+\/[0-9]+/) != nil { return nil }
-            let isRight: (String) -> Bool = { text in
-                CalculationVerifier.value(of: text) != nil && CalculationVerifier().verdict(onAnswer: text, reference: reference).isCorrect
-            }
-            if solution == nil { return CalculationVerifier.hasOperation(expression) && isRight(expression) ? expression : nil }
-            return isRight(expression) ? expression : SchoolEquation.expression(for: expression, isRight: isRight)
-        case .text, .passages:
-            return TextVerifier.texts(in: reference).first
-        case .programs, .preferences, .toolCalls, .exact:
-            return reference
-        }
-    }
-
-    /// A field's JSON as the row spells it.
-    private static func written(_ field: String, of row: RowFile.Row) -> String? {
-        JSONNode.parts(of: String(decoding: row.json, as: UTF8.self))?.first { $0.name.map(JobColumns.key) == JobColumns.key(field) }?.text
-    }
-
     /// A query that returns the result which a row states: a list of rows, a list of the values of one column, or one value.
     private static func query(returning column: String, of source: RowFile.Row, _ fields: JobFields) throws(TaskFileFault) -> String? {
         guard let value = fields[column] else { return nil }
         // A table has the result as text; in JSON the spelling keeps the order of the columns of rows that are objects.
-        let cell = if case .string(let text) = value { text } else { written(column, of: source) ?? value.text }
+        let cell = if case .string(let text) = value { text } else { source.writtenValue(of: column) ?? value.text }
         let json: String = ResultRows.json(of: cell) ?? JSONNode.string(cell.withoutOuterSpace).text
         let rows = (json.withoutOuterSpace.hasPrefix("[") ? JSONNode.parts(of: json)?.map(\.text) : nil) ?? [json]
         let values = try rows.map { row throws(TaskFileFault) in

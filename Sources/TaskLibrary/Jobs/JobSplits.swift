@@ -211,20 +211,7 @@ struct JobSplits {
     /// The labels or entity types in a row's answer.
     private static func labels(of row: Job.Row, in header: Job.Header) -> [String] {
         guard let response = row.response, row.goal == nil else { return [] }
-        switch header.kind {
-        case .labels: return [response]
-        case .labelSets: return LabelSetVerifier.keys(of: row)
-        case .entities, .objects:
-            if header.kind == .objects && response.hasPrefix("{") {
-                // Several members that are all flags are labels.
-                return response.contains(",") ? LabelSetVerifier.keys(in: response) ?? [] : []
-            }
-            guard let answer = EntityAnswer(response), header.kind == .entities || answer.tags.isEmpty else { return [] }
-            // Pairs in a list of objects may be anything.
-            if header.kind == .objects, case .tuples? = answer.notation { return [] }
-            return answer.entities.map { $0.type }
-        default: return []
-        }
+        return header.kind.definition.labels(in: response, of: row)
     }
 
     /// Each prompt once: with all its responses if they are free text, and else with the answer that counts.

@@ -1,8 +1,8 @@
 package import Autodidact
 
 extension JobTask: CorpusScoredTask {
-    /// True for free text and scores.
-    package var isAlwaysScored: Bool { job.header.kind == .text || job.header.kind == .scores }
+    /// True if responses are graded, as free text and scores are.
+    package var isAlwaysScored: Bool { job.header.kind.traits.isGraded }
 
     /// The job's primary measure of these episodes.
     package func corpusScore(of episodes: [Episode]) -> CorpusScore? {

@@ -9,7 +9,7 @@ extension ResponseShape {
     package init?(_ job: Job) {
         let answers: [String] = job.rows.compactMap(\.response)
         guard job.header.harness == nil, job.header.verifier == nil, job.header.labels.isEmpty, !job.hasTools,
-            let shape = Self.candidate(for: answers, header: job.header)
+            let shape = job.header.kind.definition.shape(of: answers, codec: job.header.codec)
         else { return nil }
         // A shape must not forbid answers as the user writes them.
         let grammar = shape.grammar()
@@ -18,22 +18,10 @@ extension ResponseShape {
         self = shape
     }
 
-    private static func candidate(for answers: [String], header: Job.Header) -> ResponseShape? {
-        if header.kind == .scores { return .decimal }
-        if header.kind == .calculations { return .expression }
-        guard [JobKind.objects, .entities, .labelSets].contains(header.kind) else { return nil }
-        if case .labels(let form)? = header.codec?.form, let empty = form.emptyCell {
-            return .either(shapes: [cells(of: form, in: answers), .literal(texts: [empty])])
-        }
+    /// The shape of the answers that are JSON; nil unless most are.
+    static func inferred(ifMostAreJSON answers: [String], isClosed: Bool) -> ResponseShape? {
         let values: [String] = answers.map(\.withoutOuterSpace).filter { JSONNode.parts(of: $0) != nil }
-        if 2 * values.count > answers.count { return inferred(from: values, isClosed: header.kind == .labelSets) }
-        guard header.kind == .labelSets, case .labels(let form)? = header.codec?.form, !form.isVector else { return nil }
-        return cells(of: form, in: answers)
-    }
-
-    private static func cells(of form: LabelForm, in answers: [String]) -> ResponseShape {
-        let separator: Character = LabelSetVerifier.separators.first { sign in answers.contains { $0.contains(sign) } } ?? ","
-        return .cell(names: form.names, separator: String(separator))
+        return 2 * values.count > answers.count ? inferred(from: values, isClosed: isClosed) : nil
     }
 
     /// The shape of JSON texts; with `isClosed`, it admits no other strings and numbers than theirs.

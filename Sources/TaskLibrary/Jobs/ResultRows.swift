@@ -17,7 +17,7 @@ struct ResultRows {
             }
             let place = file.unit.place(row.source.number, in: file.name)
             note = "\(place): '\(column)' is read as one value; if it has several, write a list such as [\"Rome\", \"Oslo\"]"
-        } else if [.numbers, .math].contains(header.kind) {
+        } else if header.kind.traits.isDerivedInSteps {
             let areSolved: [Bool] = rows.compactMap { row in
                 guard let answer = columns.readableAnswer(in: row.fields)?.value.anything else { return nil }
                 return row.fields.solution(in: column) != nil || WorkedSolution.isWorked(answer)

@@ -32,9 +32,6 @@ struct SplitMarks {
         return taught.keys.contains { stated[$0] == .sealed }
     }
 
-    /// The kinds of job that can be learned by votes alone.
-    static let votedKinds: Set<JobKind> = [.numbers, .math, .choices, .shortAnswers]
-
     /// The value of a row's column `split`; nil if it has none.
     private static func mark(in fields: JobFields) -> String? {
         let name: String? = fields.members.keys.filter { $0.lowercased() == column }.min()

@@ -18,25 +18,15 @@ extension JobMeasure {
         case .score(let form)?: return numeric(within: form.range) { ScoreVerifier.number(in: $0) }
         case .entities?: return [entityF1(header.tagSpelling)]
         case .passage?: return [wordF1]
-        case nil: break
-        }
-        switch header.kind {
-        case .text: return [chrF, rougeL, invented]
-        case .exact: return [chrF]
-        case .entities: return [entityF1(header.tagSpelling)]
-        case .passages: return [wordF1]
-        default: return []
+        case nil: return header.kind.definition.measures(for: header)
         }
     }
 
     /// The measure that chooses among models and carries the claim, of which higher is better; nil if that is accuracy.
     package static func primary(for header: Job.Header) -> JobMeasure? {
-        guard header.verifierName == header.kind.verifier, header.kind != .exact, header.codec?.kind != Target.Kind.label else {
-            return nil
-        }
+        guard header.verifierName == header.kind.verifier, header.codec?.kind != Target.Kind.label else { return nil }
         if case .entities(let form)? = header.codec?.form, form.isRecord { return nil }
-        if header.kind == .objects, header.codec?.kind == Target.Kind.labelSet { return nil }
-        return all(for: header).first
+        return header.kind.definition.isChosenByAccuracy(header) ? nil : all(for: header).first
     }
 
     static let chrF = JobMeasure("chrF", name: "chrF", .chrF) { answer, reference, _ in
@@ -55,7 +45,7 @@ extension JobMeasure {
         [WordMeasures.wordF1(of: answer, references: TextVerifier.judgedTexts(in: reference))]
     }
 
-    private static func entityF1(_ spelling: TagSpelling?) -> JobMeasure {
+    static func entityF1(_ spelling: TagSpelling?) -> JobMeasure {
         JobMeasure("entityF1", name: "entity F1", .microF1) { answer, reference, _ in
             // A job of objects may have a few answers that are not entities; only accuracy counts those.
             guard let expected = EntityAnswer(reference)?.respelled(by: spelling) else { return [0, 0, 0] }

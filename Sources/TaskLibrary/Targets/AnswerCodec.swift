@@ -11,6 +11,9 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         case passage
     }
 
+    /// The form of a job's answers, with the layout of its prompts.
+    typealias InferredForm = (form: Form, layout: PromptLayout)
+
     let form: Form
     private let layout: PromptLayout
     /// Whether each row was one message, apart from a shared system message; nil if an earlier release did not record it.
@@ -22,7 +25,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     private init?(_ job: Job, leastShare: Double) {
         let rows = job.rows.filter { $0.reference != nil }
         guard job.header.harness == nil, job.header.verifier == nil, !job.hasTools || job.header.kind == .toolCalls, !rows.isEmpty,
-            let found = Self.inferred(from: rows, header: job.header, leastShare: leastShare)
+            let found = job.header.kind.definition.codecForm(of: AnsweredRows(rows: rows, header: job.header, leastShare: leastShare))
         else { return nil }
         form = found.form
         layout = found.layout
@@ -139,7 +142,7 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     package static func objection(to job: Job, place: (Job.Row) -> String) -> String? {
         guard job.header.codec == nil else { return nil }
         let hasOffsets = job.header.columns.keepsText == true && AnswerCodec(job, leastShare: 0)?.hasOffsets == true
-        let marksSpans = job.header.kind == .entities || job.header.kind == .passages || hasOffsets
+        let marksSpans = job.header.kind.traits.marksSpans || hasOffsets
         guard let codec = AnswerCodec(job, leastShare: marksSpans ? 0 : 0.5) else { return nil }
         let missed: [Job.Row] = job.rows.filter { $0.reference != nil && codec.target(of: $0) == nil }
         guard let first = missed.min(by: { $0.line < $1.line }) else { return nil }
@@ -152,77 +155,8 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
     /// At most 1,000 rows, evenly spaced, because files are often ordered.
     static func sample(of rows: [Job.Row]) -> [Job.Row] { stride(from: 0, to: rows.count, by: rows.count / 1_000 + 1).map { rows[$0] } }
 
-    private static func inferred(from rows: [Job.Row], header: Job.Header, leastShare: Double) -> (form: Form, layout: PromptLayout)? {
-        let layout = header.columns.prompt.count == 2 ? PromptLayout.columns(names: header.columns.prompt, isReversed: false) : .whole
-        let answers = rows.compactMap { $0.response ?? $0.reference }
-        switch header.kind {
-        case .labels:
-            guard header.labels.count > 1 else { return nil }
-            return (.labels(form: LabelForm(labels: header.labels, column: header.columns.answer ?? "")), layout)
-        case .toolCalls:
-            guard header.columns.template?.hasConstantTools == true, let labels = LabelForm(calls: answers) else { return nil }
-            return (.labels(form: labels), .whole)
-        case .labelSets:
-            guard let labels = LabelForm(sets: answers) else { return nil }
-            return (.labels(form: labels), layout)
-        case .scores:
-            guard let scores = ScoreForm(rows.filter { $0.split != .sealed }) ?? ScoreForm(rows) else { return nil }
-            return (.score(form: scores), layout)
-        case .objects, .entities:
-            if let labels = LabelForm(flags: answers) { return (.labels(form: labels), layout) }
-            let marked = offsetLayout(of: rows, columns: header.columns)
-            if let entities = EntityForm(parts(of: rows, in: marked), mayOmitMembers: header.kind == .entities, leastShare: leastShare) {
-                return (.entities(form: entities), marked)
-            }
-            guard header.kind == .objects, let labels = LabelForm(vectors: answers) else { return nil }
-            return (.labels(form: labels), layout)
-        case .passages, .shortAnswers:
-            guard let parted = passageLayout(of: rows, header: header, leastShare: leastShare) else { return nil }
-            return (.passage, parted)
-        default: return nil
-        }
-    }
-
-    /// The division of prompts whose last text is the one that offsets refer to, such as a body after a title or an instruction.
-    private static func offsetLayout(of rows: [Job.Row], columns: JobColumns) -> PromptLayout {
-        guard columns.keepsText == true else { return .whole }
-        let sampled = sample(of: rows)
-        func share(fitting layout: PromptLayout) -> Double {
-            EntityOffsets.fitting(EntityForm.entities(of: parts(of: sampled, in: layout))).share
-        }
-        var layouts: [PromptLayout] = [.questionFirst]
-        if columns.prompt.count > 1 { layouts = [false, true].map { PromptLayout.columns(names: columns.prompt, isReversed: $0) } }
-        var best: (layout: PromptLayout, share: Double) = (.whole, share(fitting: .whole))
-        for layout in layouts where best.share < 1 {
-            let own = share(fitting: layout)
-            if own > best.share && own >= leastLocatedShare { best = (layout, own) }
-        }
-        return best.layout
-    }
-
-    /// Rows whose prompts are their last texts in a layout.
-    private static func parts(of rows: [Job.Row], in layout: PromptLayout) -> [Job.Row] {
-        rows.map { Job.Row(line: $0.line, prompt: layout.lastText(in: $0.prompt), reference: $0.reference, response: $0.response) }
-    }
-
-    /// The division of prompts into a question and a passage that holds the answer; nil if there is none.
-    private static func passageLayout(of rows: [Job.Row], header: Job.Header, leastShare: Double) -> PromptLayout? {
-        let answerable = sample(of: rows.filter { $0.reference != PassageVerifier.noAnswer })
-        let columns = header.columns.prompt
-        var layouts: [PromptLayout] = [.questionLast, .questionFirst]
-        if columns.count > 1 { layouts = [.columns(names: columns, isReversed: false), .columns(names: columns, isReversed: true)] }
-        let counts = layouts.map { layout in
-            answerable.count { row in
-                let hasQuestion = header.kind == .passages || !layout.texts(in: row.prompt)[0].isEmpty
-                return hasQuestion && passageSpans(of: row, layout: layout) != nil
-            }
-        }
-        let best = counts[1] > counts[0] ? 1 : 0
-        return !answerable.isEmpty && Double(counts[best]) >= leastShare * Double(answerable.count) ? layouts[best] : nil
-    }
-
     /// The place of a row's answer in its passage; of several, the one with the most words of the question around it.
-    private static func passageSpans(of row: Job.Row, layout: PromptLayout) -> [Target.Span]? {
+    static func passageSpans(of row: Job.Row, layout: PromptLayout) -> [Target.Span]? {
         guard let reference = row.reference else { return nil }
         if reference == PassageVerifier.noAnswer { return [] }
         let texts = layout.texts(in: row.prompt)
