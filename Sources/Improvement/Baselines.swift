@@ -26,7 +26,8 @@ struct Baselines {
         let part = rows.count < all.count ? " (from \(rows.count) rows)" : ""
         guard !rows.isEmpty, job.header.harness == nil else { return }
         if job.header.kind == .preferences {
-            rankPreferences(by: rows, part: part)
+            let ranker = PairRanker(rows), length = ranker.prefersLong ? "longer" : "shorter"
+            responders = [("\(length) response", ranker.pickByLength), (Self.linearName + part, ranker.pickByWords)]
             return
         }
         let commonest = Dictionary(grouping: all, by: \.reference).values.max { ($0.count, $1[0].line) < ($1.count, $0[0].line) }?[0]
@@ -42,7 +43,7 @@ struct Baselines {
         responders.append(
             ("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
         // In corrections and the like, many inputs are right as they are.
-        if [.text, .exact].contains(job.header.kind) || all.contains(where: { $0.response == Self.input(of: $0) }) {
+        if job.header.kind.traits.mayResemblePrompt || all.contains(where: { $0.response == Self.input(of: $0) }) {
             responders.append(("copy of the input", Self.input))
         }
         if job.hasTools, let words = all.lazy.compactMap(\.response).first(where: { !$0.contains(ToolCall.opening) }) {
@@ -51,20 +52,6 @@ struct Baselines {
     }
 
     private static func input(of row: Job.Row) -> String { row.conversation?.turns.last?.text ?? row.prompt }
-
-    private mutating func rankPreferences(by rows: [Job.Row], part: String) {
-        func pair(_ row: Job.Row) -> (chosen: String, rejected: String) { (row.response ?? "", row.rejected ?? "") }
-        let pairs = rows.map(pair), prefersLong = 2 * pairs.count { $0.chosen.count > $0.rejected.count } >= pairs.count
-        let linear = WordClassifier(
-            texts: pairs.flatMap { [$0.rejected, $0.chosen] }, classes: pairs.flatMap { _ in [0, 1] }, classCount: 2)
-        func picker(_ score: @escaping (String) -> Double) -> (Job.Row) -> String {
-            { score(pair($0).chosen) > score(pair($0).rejected) ? pair($0).chosen : pair($0).rejected }
-        }
-        responders = [
-            (prefersLong ? "longer response" : "shorter response", picker { Double(prefersLong ? $0.count : -$0.count) }),
-            (Self.linearName + part, picker { linear.probabilities(of: $0)[1] }),
-        ]
-    }
 
     private mutating func findSuspects(among rows: [Job.Row], labels: [String], files: JobFiles) {
         var found: [(odds: Double, row: ImprovementResult.Row)] = []
@@ -82,22 +69,5 @@ struct Baselines {
             }
         }
         suspects = found.sorted { $0.odds > $1.odds }.prefix(20).map(\.row)
-    }
-}
-
-/// A `WordClassifier` over the labels of a job.
-private struct LabelClassifier {
-    private let labels: [String]
-    private let classifier: WordClassifier
-
-    init(_ rows: [Job.Row], labels: [String]) {
-        let places = Dictionary(zip(labels, 0...)) { first, _ in first }
-        self.labels = labels
-        classifier = WordClassifier(
-            texts: rows.map(\.prompt), classes: rows.map { places[$0.shownAnswer, default: 0] }, classCount: labels.count)
-    }
-
-    func best(for row: Job.Row) -> (label: String, probability: Double) {
-        zip(labels, classifier.probabilities(of: row.prompt)).max { $0.1 < $1.1 } ?? ("", 0)
     }
 }
