@@ -8,17 +8,15 @@ import Systems
 extension StagePlanner {
     /// The share of the time in which bare results are tried.
     private static let trialShare = 0.05
-    /// The share of the gates' time that this trial gets, and the gain that it needs, since it decides how all the rest is spent.
-    static let trialGate = (share: 0.3, gain: "0.05")
 
     /// Whether the next stage tries if learning bare results beats the model's own reasoning.
-    func triesResults(after stages: [ImprovementResult.Stage]) -> Bool { isScreened && given > 0 && stages.isEmpty }
+    func triesResults(after stages: Stages) -> Bool { isScreened && given > 0 && stages.isEmpty }
 
     /// The next stage, with its share of the time that is left.
     ///
     /// Bare results are learned briefly, and with all the time if that clearly gains. Then the methods of practice follow in the order
     /// of their trials (docs/background/measuring-practice.md), each until the gate refuses it.
-    func screenedCandidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
+    func screenedCandidate(after stages: Stages, seconds: Double) -> Candidate? {
         if triesResults(after: stages) { return (fineTuning(), Self.trialShare) }
         if given > 0 && stages.count == 1 && stages[0].isPromoted { return (fineTuning(), 1) }
         let share = roundShare(of: seconds)
@@ -28,15 +26,15 @@ extension StagePlanner {
             plans.insert(pseudoLabels(seconds: share * seconds), at: 1)
             plans[1].settings["recipe.replayedPerStep"] = "0"
         }
-        let paying = plans.first { plan in stages.allSatisfy { $0.recipe != plan.recipe || $0.isPromoted } }
-        return paying.map { ($0, share) }
+        let refused: [String] = stages.filter { !$0.isPromoted }.map(\.recipe)
+        return plans.first { !refused.contains($0.recipe) }.map { ($0, share) }
     }
 
     /// Whether no training row has an answer or a check, so that only votes can teach.
     var hasOnlyQuestions: Bool { given + unsolved == 0 && usesPseudoLabels }
 
     /// The next round of votes, until the gate refuses one.
-    func votingCandidate(after stages: [ImprovementResult.Stage], seconds: Double) -> (plan: StagePlan, share: Double)? {
+    func votingCandidate(after stages: Stages, seconds: Double) -> Candidate? {
         let share = roundShare(of: seconds)
         var plan = pseudoLabels(seconds: share * seconds)
         if isScreened { plan.settings["recipe.learningRate"] = practiceRate }
@@ -47,12 +45,12 @@ extension StagePlanner {
     private var practiceRate: String { rate(min(0.3, 1e-4 / defaults.rate)) }
 
     private func pairs(seconds: Double) -> StagePlan {
-        let rows = batch(within: 8...16, seconds: seconds, perRow: costs.answer + 3 * costs.sample + costs.training)
+        let rows = batch(within: 8...16, seconds: seconds, samples: 3)
         return StagePlan(
             recipe: Practice.card.slug, source: "its own right and wrong answers",
             settings: [
-                "recipe.steps": "\(min(CountLimits.repetitions, max(4, 6 * (given + unsolved) / rows)))",
-                "recipe.problemsPerStep": "\(rows)", "recipe.sequencesPerStep": "\(defaults.batch)",
+                "recipe.steps": steps(passes: 6, over: given + unsolved, batch: rows), "recipe.problemsPerStep": "\(rows)",
+                "recipe.sequencesPerStep": "\(defaults.batch)",
             ])
     }
 }
