@@ -7,7 +7,7 @@ import Texts
 /// A sentence encoder that makes classifiers for active learning, and embeds each text only once.
 package final class LabelEncoder: Sendable {
     /// The encoder unless another is named: small, licensed under Apache 2.0, and for English.
-    package static let defaultName = EncoderError.example
+    package static let defaultName = "sentence-transformers/all-MiniLM-L6-v2"
 
     /// The name by which it was opened.
     package let name: String
