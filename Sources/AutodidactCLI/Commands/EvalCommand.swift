@@ -7,9 +7,9 @@ import Systems
 
 struct EvalCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "eval", abstract: "Measure a model on held-out problems, or compare two.",
-        discussion: "With --test FILE it reads every row, and answers as 'apply' does. With --task it reads the problems on which a "
-            + "run judges its updates. Rows that a model was trained on are never measured. "
+        commandName: "eval", abstract: "Measure a model on rows or problems that it was not trained on, or compare two.",
+        discussion: "With --test FILE it reads every row, and answers as 'apply' does. With --task it reads the held-out rows "
+            + "or problems, on which a run judges its updates. Rows that a model was trained on are never measured. "
             + "--set also takes the keys of a --solver.")
 
     @Option(help: "\(ModelName.help), or openai+http://HOST:PORT/v1#MODEL.")
@@ -40,7 +40,8 @@ struct EvalCommand: AsyncParsableCommand {
     var samplesPerProblem: Int?
 
     @Option(
-        help: "Held-out problems. (default: \(EvaluationSettings().problems))", transform: WholeNumber.reader(1...CountLimits.items))
+        help: "The number of rows or problems to measure. (default: \(EvaluationSettings().problems))",
+        transform: WholeNumber.reader(1...CountLimits.items))
     var problems: Int?
 
     @Option(help: ArgumentHelp("Compare it with this model, on the same problems.", valueName: "model"))
@@ -101,6 +102,8 @@ struct EvalCommand: AsyncParsableCommand {
         return request
     }
 
+    private var noun: ProblemNoun { job.test != nil ? .testRow : task.task.map(TaskName.isFile) == true ? .row : .problem }
+
     func validate() throws {
         if effort != nil && solver.name != nil { throw ValidationError("--effort and --solver both choose a way of answering; give one") }
         let option = solver.name != nil ? "--solver" : effort.map { _ in "--effort" }
@@ -131,17 +134,21 @@ struct EvalCommand: AsyncParsableCommand {
         if let named {
             let store = named.critic == nil ? nil : try environment.openStore()
             try await request.run(solver: named, in: store, environment: environment) {
-                try console.show($0, text: $0.text(color: console.color))
+                try console.show($0, text: $0.text(noun: noun, color: console.color))
             }
         } else if let vary {
-            try await request.run(varying: vary, environment: environment) { try console.show($0, text: $0.text(color: console.color)) }
+            try await request.run(varying: vary, environment: environment) {
+                try console.show($0, text: $0.text(noun: noun, color: console.color))
+            }
         } else if explain {
             let outcome = try await request.explain(tokens: explainTokens, environment: environment)
-            try console.show(outcome, text: outcome.text(color: console.color))
+            try console.show(outcome, text: outcome.text(noun: noun, color: console.color))
         } else if let effort {
-            try await request.run(effort: effort, environment: environment) { try console.show($0, text: $0.text(color: console.color)) }
+            try await request.run(effort: effort, environment: environment) {
+                try console.show($0, text: $0.text(noun: noun, color: console.color))
+            }
         } else {
-            try await request.run(environment: environment) { try console.show($0, text: $0.text(color: console.color)) }
+            try await request.run(environment: environment) { try console.show($0, text: $0.text(noun: noun, color: console.color)) }
         }
     }
 }
@@ -150,10 +157,10 @@ extension Effort: ExpressibleByArgument {}
 
 extension EvalOutcome {
     /// The result as text.
-    func text(color: TerminalColor) -> String {
+    func text(noun: ProblemNoun, color: TerminalColor) -> String {
         let summaries: [EvalResultJSON] = [summary, comparison?.summary].compactMap(\.self)
         let winners: [String] = summaries.compactMap { entry in entry.winner.map { "\(shortName(entry.model)) answers with its \($0)." } }
-        var parts = [accuracyText(color: color), winners.joined(separator: "\n")]
+        var parts = [accuracyText(noun: noun, color: color), winners.joined(separator: "\n")]
         parts.insert(measuresText(of: summaries, color: color), at: hasPrimaryMeasure ? 0 : 1)
         return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
     }
@@ -176,22 +183,26 @@ extension EvalOutcome {
         return table(columns: titles.map { TextColumn($0) }, rows: rows, color: color)
     }
 
-    private func accuracyText(color: TerminalColor) -> String {
-        guard let comparison else { return evaluationText(model: summary.model, task: summary.task, result: result, color: color) }
+    private func accuracyText(noun: ProblemNoun, color: TerminalColor) -> String {
+        guard let comparison else {
+            return evaluationText(model: summary.model, task: summary.task, result: result, noun: noun, color: color)
+        }
         return comparisonText(
             task: summary.task, incumbent: (comparison.summary.model, comparison.result), candidate: (summary.model, result),
-            comparison: comparison.paired, color: color)
+            comparison: comparison.paired, noun: noun, color: color)
     }
 }
 
 extension ExplainedOutcome {
     /// The result as text, with the twelve words whose importance changes most.
-    func text(color: TerminalColor) -> String { accuracy.text(color: color) + "\n\n" + explanation.keepingWords(12).text(color: color) }
+    func text(noun: ProblemNoun, color: TerminalColor) -> String {
+        accuracy.text(noun: noun, color: color) + "\n\n" + explanation.keepingWords(12).text(color: color)
+    }
 }
 
 extension EffortOutcome {
     /// The result as text.
-    func text(color: TerminalColor) -> String {
+    func text(noun: ProblemNoun, color: TerminalColor) -> String {
         func cells(_ name: String, _ accuracy: Estimate, _ tokens: Double) -> [String] {
             [name, Figures.percent(accuracy.value), Figures.interval(accuracy), Figures.count(tokens.rounded())]
         }
@@ -203,11 +214,11 @@ extension EffortOutcome {
         }
         let name = named?.slug ?? solver
         let columns = [
-            TextColumn(counted(n, "held-out problem")), TextColumn("right", isRightAligned: true), TextColumn(""),
+            TextColumn(noun.count(n)), TextColumn("right", isRightAligned: true), TextColumn(""),
             TextColumn("tokens", isRightAligned: true), TextColumn("\(name) against it"),
         ]
         var tables: [String] = [table(columns: columns, rows: [cells(name, accuracy, tokens)] + rivals, color: color)]
-        if let measures = measuresText(of: name, color: color) { tables.insert(measures, at: primaryMeasure == nil ? 1 : 0) }
+        if let measures = measuresText(of: name, noun: noun, color: color) { tables.insert(measures, at: primaryMeasure == nil ? 1 : 0) }
         let ways: String = tables.joined(separator: "\n\n")
         // Half of fewer answers calibrate nothing.
         let note = calibration.flatMap { $0.answers < 20 ? nil : $0 }.map { errors in
@@ -222,7 +233,7 @@ extension EffortOutcome {
     }
 
     /// The table of the job's first measure; nil if it has none.
-    private func measuresText(of name: String, color: TerminalColor) -> String? {
+    private func measuresText(of name: String, noun: ProblemNoun, color: TerminalColor) -> String? {
         guard let own = jobMeasures?.first else { return nil }
         var rows: [[String]] = [[name, own.text, own.intervalText ?? ""]]
         for rival in rivals {
@@ -231,7 +242,7 @@ extension EffortOutcome {
             rows.append([PlainWords.sentence(rival.name), value.text, value.intervalText ?? "", lead])
         }
         let columns = [
-            TextColumn(counted(n, "held-out problem")), TextColumn(own.name, isRightAligned: true), TextColumn(""),
+            TextColumn(noun.count(n)), TextColumn(own.name, isRightAligned: true), TextColumn(""),
             TextColumn("\(name) against it"),
         ]
         return table(columns: columns, rows: rows, color: color)

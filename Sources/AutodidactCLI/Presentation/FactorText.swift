@@ -5,7 +5,7 @@ import Texts
 
 extension FactorOutcome {
     /// The result as text.
-    func text(color: TerminalColor) -> String {
+    func text(noun: ProblemNoun, color: TerminalColor) -> String {
         func tests(_ title: String, against baseline: String, _ test: (Effect) -> Test) -> String {
             let columns =
                 [TextColumn("factor"), TextColumn("level")] + ["n", baseline, title, "points"].map { TextColumn($0, isRightAligned: true) }
@@ -22,7 +22,7 @@ extension FactorOutcome {
         }
         let found = effects.count { $0.accuracy.isSignificant || $0.changed.isSignificant }
         return [
-            "\(shortName(model)) on \(task): \(counted(n, "held-out problem")), \(k) samples at each level",
+            "\(shortName(model)) on \(task): \(noun.count(n)), \(k) samples at each level",
             tests("right", against: "control", \.accuracy), tests("changed", against: "by chance", \.changed),
             "An effect is shown for \(found) of \(counted(effects.count, "level")), at an error rate of \(Figures.percent(Self.errorRate)) "
                 + "over all \(2 * effects.count) tests.",

@@ -44,6 +44,11 @@ package enum PlainWords {
         return text
     }
 
+    /// Rewords a recorded sentence on a user's file, whose problems are its rows.
+    package static func aboutRows(_ recorded: String) -> String {
+        recorded.replacing(#/ problem(s?)\b/#) { match in " row\(match.output.1)" }
+    }
+
     private static let terms: [(String, String)] = [
         ("the incumbent", "the current model"), ("an incumbent", "a current model"), ("previous incumbent", "previous model"),
         ("base and incumbent", "the base and the current model"), ("held out for the gate", "held out for validation"),

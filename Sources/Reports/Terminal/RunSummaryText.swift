@@ -74,16 +74,16 @@ func scoreTable(before: Scores, after: Scores, heads: (String, String, String)) 
 }
 
 /// The difference in accuracy, and whether the comparison shows it.
-func differenceText(_ comparison: PairedComparison) -> String {
+func differenceText(_ comparison: PairedComparison, noun: ProblemNoun = .problem) -> String {
     let points = "\(Figures.signed(comparison.meanAtK.value)) points \(Figures.interval(comparison.meanAtK))"
     let verdict = PlainWords.verdict(isSignificant: Conclusion(comparison) != .notShown, beside: comparison.meanAtK)
-    return "\(points) on \(counted(comparison.n, "problem")), \(verdict)"
+    return "\(points) on \(counted(comparison.n, noun.word)), \(verdict)"
 }
 
 /// A paired comparison as labelled lines, with a note if its two methods disagree.
-func comparisonFacts(_ comparison: PairedComparison, hasGreedy: Bool = true) -> [(String, String)] {
-    var facts: [(String, String)] = [("difference", differenceText(comparison))]
-    if comparison.disagreement != nil { facts.append(("note", "the result is borderline; more problems could decide it")) }
+func comparisonFacts(_ comparison: PairedComparison, hasGreedy: Bool = true, noun: ProblemNoun = .problem) -> [(String, String)] {
+    var facts: [(String, String)] = [("difference", differenceText(comparison, noun: noun))]
+    if comparison.disagreement != nil { facts.append(("note", "the result is borderline; more \(noun.word)s could decide it")) }
     let greedy = "\(comparison.won) became right, \(comparison.lost) became wrong, \(PlainWords.verdict(pValue: comparison.mcNemarP))"
     if hasGreedy { facts.append(("greedy", greedy)) }
     return facts + [("brackets", "95 % intervals")]
@@ -169,9 +169,14 @@ private func nextSteps(
 
 /// An evaluation on a terminal; a model named by its path is named by the last part of it.
 public func evaluationText(model: String, task: String, result: EvaluationResult, color: TerminalColor) -> String {
+    evaluationText(model: model, task: task, result: result, noun: .problem, color: color)
+}
+
+/// The same with the given word for the problems.
+package func evaluationText(model: String, task: String, result: EvaluationResult, noun: ProblemNoun, color: TerminalColor) -> String {
     let scores = Scores(result), attempts = result.attempts.map { AttemptTable($0).lines } ?? []
     let lines = table(
-        columns: [TextColumn(counted(scores.n, "\(result.split.rawValue) problem")), TextColumn("", isRightAligned: true), TextColumn("")],
+        columns: [TextColumn(noun.count(scores.n, in: result.split)), TextColumn("", isRightAligned: true), TextColumn("")],
         rows: scores.forTerminal.map {
             [
                 StyledText($0.name), StyledText(Figures.percent($0.estimate.value), .strong),
@@ -192,14 +197,22 @@ public func comparisonText(
     task: String, incumbent: (name: String, result: EvaluationResult), candidate: (name: String, result: EvaluationResult),
     comparison: PairedComparison, color: TerminalColor
 ) -> String {
+    comparisonText(task: task, incumbent: incumbent, candidate: candidate, comparison: comparison, noun: .problem, color: color)
+}
+
+/// The same with the given word for the problems.
+package func comparisonText(
+    task: String, incumbent: (name: String, result: EvaluationResult), candidate: (name: String, result: EvaluationResult),
+    comparison: PairedComparison, noun: ProblemNoun, color: TerminalColor
+) -> String {
     let (result, names) = (incumbent.result, shortNames([incumbent.name, candidate.name]))
     let scores = scoreTable(
         before: Scores(result), after: Scores(candidate.result),
-        heads: (counted(result.outcomes.count, "\(result.split.rawValue) problem"), names[0], names[1])
+        heads: (noun.count(result.outcomes.count, in: result.split), names[0], names[1])
     )
     let facts = table(
         columns: [TextColumn(""), TextColumn("")],
-        rows: comparisonFacts(comparison, hasGreedy: result.hasGreedy && candidate.result.hasGreedy).map {
+        rows: comparisonFacts(comparison, hasGreedy: result.hasGreedy && candidate.result.hasGreedy, noun: noun).map {
             [StyledText($0.0, .soft), StyledText($0.1)]
         },
         indent: 2
