@@ -7,15 +7,15 @@ import TaskLibrary
 
 struct CheckCommand: AsyncParsableCommand {
     static let configuration = CommandConfiguration(
-        commandName: "check", abstract: "Check a file of problems and its verifier, before a run.",
+        commandName: "check", abstract: "Show how 'improve' would read a file of rows, and check its answers.",
         discussion: """
-            It lists every faulty row, and the sizes of the training, held-out and sealed splits. The exit code is 2 if a run would refuse \
-            the file, unless a note says that --kind is enough.
+            It names the job and its columns, counts the training, held-out and test rows, shows one row as the model will see it, and \
+            lists every faulty row. The exit code is 2 if a run would refuse the file, unless a note says that --kind is enough.
 
             The verifiers, and the responses that each accepts: \(VerifierName.list).
             """)
 
-    @Argument(help: "A file of problems: JSON lines, JSON, CSV or Parquet, plain or gzipped.") var task: String?
+    @Argument(help: "A file of rows: JSON lines, JSON, CSV or Parquet, plain or gzipped.") var task: String?
 
     /// The file as an option, as `run` and `eval` take it.
     @Option(name: .customLong("task"), help: .hidden) var named: String?
@@ -37,7 +37,7 @@ struct CheckCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "Also evaluate the model, on this many held-out problems with \(EvaluationSettings().samplesPerProblem) samples each.",
+            "Also evaluate the model, on this many held-out rows with \(EvaluationSettings().samplesPerProblem) samples each.",
             valueName: "n"),
         transform: WholeNumber.reader(1...CountLimits.items))
     var problems: Int?
@@ -67,7 +67,7 @@ struct CheckCommand: AsyncParsableCommand {
         guard (task == nil) != (preferences == nil) else {
             throw ValidationError(
                 task == nil
-                    ? "missing <task>: name a file of problems, or one of preferences with --preferences"
+                    ? "missing <task>: name a file of rows, or one of preferences with --preferences"
                     : "'\(task ?? "")' and --preferences each name a file; check one after the other")
         }
         let reading = own.firstGiven ?? job.firstGiven

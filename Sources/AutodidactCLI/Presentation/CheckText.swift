@@ -9,6 +9,11 @@ private let shownFaults = 20
 /// The most lines of refused answers that are listed.
 private let shownRefusals = 5
 
+/// The sizes of the splits as text, given by the splits' names in JSON.
+private func splitText(_ sizes: [String: Int]) -> String {
+    Split.allCases.map { "\(sizes[$0.rawValue] ?? 0) \($0.nameForRows)" }.joined(separator: ", ")
+}
+
 extension TaskExamination {
     private var judge: RowVerifierCard.Judge? { VerifierName(verifier)?.kind.card.judge }
 
@@ -51,30 +56,48 @@ extension TaskExamination {
             + "rubric what it misses"
     }
 
-    /// A note on the gate's low power with few held-out problems; nil if there are enough.
+    /// A note that few held-out rows can show only large gains; nil if there are enough.
     private var heldOutNote: String? {
-        guard refusal == nil, let smallestGain, smallestGain >= 0.125 else { return nil }
-        let points = Int((smallestGain * 20).rounded()) * 5
-        return "updates are judged on \(counted(splits[Split.heldOut.rawValue] ?? 0, "held-out problem")), which mostly show only gains of "
-            + "\(points) points or more; with 700 rows it is 10 points"
+        let heldOut = (preview?.splits ?? splits)[Split.heldOut.rawValue] ?? 0
+        guard refusal == nil, let gain = Self.smallestGain(on: heldOut), gain >= 0.125 else { return nil }
+        return "\(ProblemNoun.row.count(heldOut)) can mostly show only gains of \(Int((gain * 20).rounded()) * 5) points or more; a file "
+            + "of 700 rows can show gains of 10 points"
     }
 
     /// The number of faulty rows as text; it avoids "none" if a run would refuse the file for another reason.
     private var faultCount: String {
         if !faults.isEmpty { return "\(faults.count)" }
-        if refusal == nil { return "none" }
+        if refusal == nil {
+            return preview == nil
+                ? "none that would stop 'run' or 'eval'"
+                : "none found, but a misread file may have none either: confirm the job, the columns and the row above"
+        }
         // A run begins with any judge that answers.
         return "every row can be read, but "
             + (judge == .model ? "see the error" : "a run would refuse the file: see the error")
     }
 
-    /// The near-duplicates and their splits, as text.
+    /// The near duplicates and their splits, as text.
     private func likenessText(_ first: Likeness) -> String {
         let leaks = likenesses.count { $0.isLeak }
         let pair = "\(unit) \(first.line) and \(unit) \(first.earlier)"
-        guard leaks > 0 else { return "\(likenesses.count) are near-duplicates (\(pair)), all in the same split" }
-        return "\(likenesses.count) are near-duplicates, \(leaks) across splits (\(pair), \(first.split.rawValue) and "
-            + "\(first.earlierSplit.rawValue)): leave one of each out"
+        guard leaks > 0 else { return "\(likenesses.count) (\(pair)), each in the split of its original" }
+        return "\(likenesses.count), of which \(leaks) across splits\(preview?.splits == splits ? "" : " of 'run' and 'eval'") (\(pair), "
+            + "\(first.split.nameForRows) and \(first.earlierSplit.nameForRows)): leave one of each out"
+    }
+
+    /// The first lines, in which `improve` itself would describe the job.
+    private var lead: [String] {
+        let notes: [String] = preview?.notes.map { "note: " + $0 } ?? []
+        return ["How 'autodidact improve' would read \(file.shown):", PlainWords.sentence(job)] + (preview?.example ?? []) + notes
+    }
+
+    /// The table rows on the split of `improve`, and on that of `run` and `eval` if it differs.
+    private var splitRows: [[String]] {
+        func text(_ sizes: [String: Int]) -> String { "\(sizes.values.reduce(0, +)): \(splitText(sizes))" }
+        guard let preview else { return [["rows", "\(text(splits)), in 'run' and 'eval'"]] }
+        let others = preview.splits == splits ? [] : [["", "'run' and 'eval' have another split, of \(text(splits))"]]
+        return [["rows", text(preview.splits)]] + others
     }
 
     private func share(_ estimate: Estimate) -> String {
@@ -83,15 +106,14 @@ extension TaskExamination {
 
     /// The findings as text.
     func text(color: TerminalColor) -> String {
-        let shares = Split.allCases.map { "\(splits[$0.rawValue] ?? 0) \($0.rawValue)" }.joined(separator: ", ")
         let again = repetitions.first.map { "\(repetitions.count) left out (\(unit) \($0.line) repeats \(unit) \($0.earlier))" }
-        var rows = [
-            ["file", file], ["SHA-256", contentHash], ["problems", "\(problems): \(shares)"],
-            ["levels", levels.map { "\($0.number) (\($0.summary))" }.joined(separator: ", ")],
-            ["verifier", "\(verifier), \(trial)"],
-        ]
+        var rows = splitRows
+        if levels.count > 1 {
+            rows.append(["levels", levels.map { "\($0.number) (\(PlainWords.aboutRows($0.summary)))" }.joined(separator: ", ")])
+        }
+        rows.append(["verifier", "\(verifier), \(trial)"])
         if let again { rows.append(["repetitions", again]) }
-        if let firstProblem { rows.append(["first problem", firstProblem.text]) }
+        if let firstProblem, preview?.example.isEmpty != false { rows.append(["first row", firstProblem.text]) }
         if let ranking { rows.append(ranking.row) }
         if let guessedEncoding, let guessedText {
             rows.append(["encoding", "read as \(guessedEncoding), as in '\(guessedText.shown)'; if that is wrong, save it as UTF-8"])
@@ -107,7 +129,7 @@ extension TaskExamination {
             rows.append(["answers", "\(lines.count) cannot be read as mathematics and count as text alone (the first in \(unit) \(first))"])
         }
         if let first = likenesses.first(where: \.isLeak) ?? likenesses.first {
-            rows.append(["likenesses", likenessText(first)])
+            rows.append(["near duplicates", likenessText(first)])
         }
         if let promptLengths { rows.append(["prompts", promptLengths.text]) }
         if let solutionLengths { rows.append(["\(checkedAnswers == problems ? "answers" : "solutions")", solutionLengths.text]) }
@@ -132,14 +154,14 @@ extension TaskExamination {
             rows.append([
                 "accuracy",
                 "\(share(accuracy.meanAtK)) of samples, \(accuracy.hasGreedy ? "\(share(accuracy.greedy)) of greedy responses, " : "")on "
-                    + counted(accuracy.n, "held-out problem"),
+                    + ProblemNoun.row.count(accuracy.n),
             ])
             let measures: [MeasuredValue] = accuracy.jobMeasures ?? []
             let measured: [[String]] = measures.map { [$0.name, "\($0.text) \($0.intervalText ?? "") for greedy responses"] }
             let place: Int = primaryMeasure == nil ? rows.count : rows.count - 1
             rows.insert(contentsOf: measured, at: place)
         }
-        rows.append(["improve", PlainWords.sentence(job)])
+        rows.append(["SHA-256", contentHash])
         rows.append(["faults", faultCount])
         let causes = FaultCause.all(of: faults.map { ($0.line, $0.message) })
         let lines = causes.prefix(shownFaults).map { $0.text(file: file, unit: unit) }
@@ -149,10 +171,11 @@ extension TaskExamination {
         let hiddenNote =
             hidesChoices
             ? "no prompt shows the choices that answers are letters of; put them into the prompts, or into a field 'choices'" : nil
-        let notes = (remarks + [heldOutNote, numberNote, placesNote, hiddenNote, judgeNote, note, advice].compactMap(\.self)).map {
-            "note: " + $0
-        }
-        return ([facts] + lines + rest + notes).joined(separator: "\n")
+        let own: [String] = remarks + [heldOutNote, numberNote, placesNote, hiddenNote, judgeNote, note, advice].compactMap(\.self)
+        // `improve` gives some of these notes too, with the file's name before them.
+        let shown: [String] = preview?.notes ?? []
+        let notes: [String] = own.filter { text in !shown.contains { $0.hasSuffix(text) } }.map { "note: " + $0 }
+        return [lead, [facts] + lines + rest + notes].map { $0.joined(separator: "\n") }.joined(separator: "\n\n")
     }
 }
 
@@ -193,11 +216,10 @@ extension PreferenceFindings {
 
     /// The table rows that a plan shows.
     var rows: [[String]] {
-        let splits = Split.allCases.map { "\(preferences[$0.rawValue] ?? 0) \($0.rawValue)" }
         let singles = preferences.values.reduce(0, +) - pairs
         return [
             ["preferences", path],
-            ["", "\(splits.joined(separator: ", ")); \(counted(pairs, "pair")), \(counted(singles, "single response"))"],
+            ["", "\(splitText(preferences)); \(counted(pairs, "pair")), \(counted(singles, "single response"))"],
         ]
     }
 }

@@ -55,9 +55,15 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         let answers =
             problems == nil ? nil : try AnswerFile.open(for: "check \(path)", by: names, isResumed: resumes, notify: environment.notify)
         try await environment.fetchJudge(of: task.verifier)
+        let held = HeldNotes()
         return try await environment.interruptible(notice: "stopping") {
-            try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: environment) { programs in
-                let (read, faults, job) = try await read(path, for: try reading(for: resolved?.result), host: programs)
+            try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: held.holding(environment)) { programs in
+                let reading = try reading(for: resolved?.result)
+                // Each reading opens a local judge, and two copies of it may not fit into memory together.
+                let early = task.judgesHere ? try await outlook(for: reading, in: environment) : nil
+                let (read, faults) = try await read(path, for: reading, host: programs)
+                let improvement = if let early { early } else { try await outlook(for: reading, reusing: read.prepared, in: environment) }
+                let notes = held.release().filter { read.prepared?.notes.contains($0) != true }
                 try await programs.prepare(backend: backend)
                 let opened = try read.with(maximumTokens: task.maximumTokens ?? 0)
                 var options = ResolvedModel.Options(conversation: conversation)
@@ -70,7 +76,11 @@ public struct CheckRequest: Sendable, Hashable, Codable {
                 let reader = try (isCounted ? resolved : nil).map {
                     try PromptReader($0, options, opened: local, settings: backend, environment: environment)
                 }
-                var examination = try await TaskExamination(opened, faults: faults, job: job, reader: reader, tell: environment.notify)
+                var examination = try await TaskExamination(
+                    opened, faults: faults, job: improvement.job, reader: reader, tell: environment.notify)
+                examination.preview = improvement.preview
+                examination.preview?.notes += notes
+                for note in notes where improvement.preview == nil { environment.notify("note: " + note) }
                 try Task.checkCancellation()
                 if let resolved, let problems, examination.refusal == nil {
                     let measured =
@@ -83,18 +93,13 @@ public struct CheckRequest: Sendable, Hashable, Codable {
         }
     }
 
-    /// The task of the rows without a fault, the faults of the others, and a sentence on the job that `improve` would find.
+    /// The task of the rows without a fault, as `run` and `eval` read it, and the faults of the others.
     private func read(_ path: String, for reading: TaskReading, host: ProgramHost) async throws -> (
-        task: OpenedTask, faults: [TaskFileError], job: String
+        task: OpenedTask, faults: [TaskFileError]
     ) {
         var reading = reading
         reading.reportsJob = false
-        /// The findings state the job, so only the rest of its introduction is printed.
-        func summary(of task: OpenedTask) -> String {
-            for line in task.prepared?.introduction.dropFirst() ?? [] { host.environment.notify(line) }
-            return task.job.job.summary()
-        }
-        var table: (faults: [TaskFileError], outline: String)?
+        var found: [TaskFileError] = []
         let opened = try await host.task(task, for: reading) {
             let verifier = try task.rowVerifier(programs: host)
             let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: task.fields), named: path, fields: task.fields)
@@ -104,20 +109,45 @@ public struct CheckRequest: Sendable, Hashable, Codable {
                 let error = TaskFileError(file: path, line: first.line, unit: first.unit, fault: first.fault, others: faults.count - 1)
                 if task.mayBeJob(despite: error) { throw error }
             }
-            table = (faults: faults, outline: try outline(of: rows, usable: read.problems.count, for: reading, host: host))
+            found = faults
             return OpenedTask(family: read, file: nil)
         }
-        guard let found = table else { return (opened, [], summary(of: opened)) }
-        guard found.faults.isEmpty, needsSplitsOfJob(opened) else { return (opened, found.faults, found.outline) }
+        guard opened.prepared == nil, found.isEmpty, needsSplitsOfJob(opened) else { return (opened, found) }
         do {
             let recognised = try await host.job(task, for: reading)
-            let job = recognised.job.job
             host.environment.notify(
                 "note: \(path) has too few rows to be split by hash, and is checked as 'improve' splits it; for 'run' and 'eval' to "
-                    + "split it so, add --kind \(job.header.kind.rawValue)")
-            return (recognised, [], summary(of: recognised))
+                    + "split it so, add --kind \(recognised.job.job.header.kind.rawValue)")
+            return (recognised, [])
         } catch let error where error is JobError || error is TaskFileError {
-            return (opened, [], "It would refuse the file: \(error).")
+            return (opened, [])
+        }
+    }
+
+    /// A sentence on the job that `improve` would find, with its details; or only the reason why it would refuse the file.
+    ///
+    /// - Parameter recognised: The job as `run` reads it; nil for a plain task file.
+    private func outlook(for reading: TaskReading, reusing recognised: PreparedJob? = nil, in environment: RunEnvironment) async throws -> (
+        job: String, preview: JobPreview?
+    ) {
+        if let option = task.tableOption { return ("It has no \(option); give the column its usual name.", nil) }
+        // `improve` can learn questions without an answer by votes, and may then split the answered rows differently.
+        let mayVote = recognised?.hasBareResults == true || recognised?.job.header.kind == .shortAnswers
+        if let recognised, !mayVote || recognised.job.rows.allSatisfy({ $0.reference != nil }) {
+            return (recognised.job.summary(), JobPreview(recognised))
+        }
+        var reading = reading
+        reading.learnsByVotes = true
+        do {
+            // This host is never prepared, so that no program starts and no judge connects a second time.
+            return try await ProgramHost.with(in: environment) { host -> (job: String, preview: JobPreview?) in
+                var prepared = try await PreparedJob(task, for: reading, host: host)
+                try await prepared.noteRoundTrip(host: host)
+                return (prepared.job.summary(), JobPreview(prepared))
+            }
+        } catch {
+            try Task.checkCancellation()
+            return ("It would refuse the file: \(error).", nil)
         }
     }
 
@@ -139,19 +169,6 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             return reading
         }
         return try TaskReading(continuing: result)
-    }
-
-    private func outline(of rows: RowFile, usable: Int, for reading: TaskReading, host: ProgramHost) throws -> String {
-        if let option = task.tableOption { return "It has no \(option); give the column its usual name." }
-        let (kind, options) = try reading.readerOptions(for: task, host: host)
-        do {
-            let job = try JobOutline(of: rows, rows: usable, fields: task.fields, kind: kind, options: options)
-            return "It would judge by verifier \(job.header.verifierName.shown), hold out about \(job.sizes.heldOut) rows for the gate and "
-                + "\(job.sizes.sealed) for the test, and learn from the others; the split above is that of 'run' and 'eval'. "
-                + job.columnSummary
-        } catch {
-            return "It would refuse the file: \(error)."
-        }
     }
 
     /// Reads a file of preferences as a run would, and lists its faulty rows.

@@ -16,10 +16,12 @@ public struct TaskExamination: Sendable, Encodable {
     public let verifier: String
     /// The number of usable rows; rows with the same prompt count once.
     public let problems: Int
-    /// The number of problems in each split.
+    /// The number of problems in each split of `run` and `eval`.
     public let splits: [String: Int]
     /// One sentence that describes the job that `improve` would recognise in the file, or says why `improve` would refuse the file.
     public let job: String
+    /// The splits, an example and the notes of that job; nil if `improve` would refuse the file.
+    package internal(set) var preview: JobPreview?
     /// An estimate of the smallest gain in accuracy that the held-out problems can detect with 80 % power; nil if there are none.
     public let smallestGain: Double?
     /// The difficulty levels of the rows.
@@ -313,7 +315,7 @@ public struct TaskExamination: Sendable, Encodable {
     /// The gain in mean@k, as a share, that the first generation's gate detects with a power of 80 % on so many held-out problems.
     ///
     /// It assumes a standard deviation of 0.3 for the differences on single problems, which is typical.
-    private static func smallestGain(on heldOut: Int) -> Double? { heldOut == 0 ? nil : 2.72 * 0.3 / Double(heldOut).squareRoot() }
+    package static func smallestGain(on heldOut: Int) -> Double? { heldOut == 0 ? nil : 2.72 * 0.3 / Double(heldOut).squareRoot() }
 }
 
 /// The quantiles of the lengths of a file's texts.
