@@ -149,7 +149,7 @@ struct ApplyTests {
         #expect(summary.runID == result.runID && summary.text.hasPrefix("model of improvement \(result.id)"))
         let card = try scratch.text("out/README.md")
         #expect(card.contains(result.cardSection) && !card.contains("no final test"))
-        #expect(card.contains("sealed problems, n = \(result.after.n)"))
+        #expect(card.contains("test rows, n = \(result.after.n)"))
         let request = ApplyRequest(run: scratch.path("out"), file: file, output: scratch.path("a.csv"))
         let applied = try await request.run(environment: environment)
         #expect(applied.improvement == result.id)

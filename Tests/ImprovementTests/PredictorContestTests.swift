@@ -45,7 +45,7 @@ struct PredictorContestTests {
         let result = try await ImprovementRequest.resume("last", in: store, environment: environment())
         #expect(result.winner != nil && result.runID.isEmpty && result.stages.isEmpty)
         #expect(result.after.n == result.testRows && result.after.accuracy.value == 1)
-        #expect(result.headline.lowercased().contains("better than the commonest answer") && result.isProved == true, "\(result.text())")
+        #expect(result.headline.contains(/[Bb]etter than .*the commonest answer/) && result.isProved == true, "\(result.text())")
         #expect(result.trials?.first?.value == 1 && !result.text().contains("repeat the stages"))
 
         var next = try request(["cold", "warm"])
@@ -115,7 +115,7 @@ struct PredictorContestTests {
         var both = try request(rows: 48)
         both.model = "seedling"
         both.admitsPredictors = true
-        let beforeSearch = environment(stoppingAt: "Trying cheap models")
+        let beforeSearch = environment(stoppingAt: "Trying predictors")
         let started = Task { [both] in try await both.run(in: store, environment: beforeSearch) }
         await #expect(throws: CancellationError.self) { try await started.value }
         let paths = try FileManager.default.subpathsOfDirectory(atPath: store.folder.path)
@@ -191,7 +191,7 @@ struct PredictorContestTests {
         #expect(PredictorContest.displaces(lead: 0.1, pValue: 0.4, n: 32, of: 500, isBehindBase: true))
     }
 
-    @Test("a gain on three of 75 rows is not proved, and 200 rows would decide")
+    @Test("a gain on three of 75 rows is not proved, and takes about 200 rows to prove")
     func unproved() throws {
         let all = Array(repeating: true, count: 75)
         var result = ImprovementResult(
@@ -200,7 +200,7 @@ struct PredictorContestTests {
         result.settleClaim()
         let rows = try #require(result.rowsToDecide)
         #expect(result.isProved == false && (200...220).contains(rows))
-        #expect(result.headline.hasPrefix("Gain not proved: ahead") && result.headline.hasSuffix("about \(rows) would decide"))
+        #expect(result.headline.hasPrefix("Gain not proved: ahead") && result.headline.hasSuffix("takes about \(rows) test rows to prove"))
     }
 
     @Test(

@@ -25,7 +25,7 @@ struct RivalTests {
         "the headline compares with a rival that is ahead of the base, and names one that is level with the model",
         arguments: [
             (80, 50, 20, "Better than the base on rows it had never seen"),
-            (80, 20, 50, "Better than the base and the copy on rows it had never seen"),
+            (80, 20, 50, "Better than the copy and the base on rows it had never seen"),
             (80, 20, 78, "Not clearly ahead of the copy on rows it had never seen, though better than the base"),
             (80, 20, 80, "Level with the copy on rows it had never seen, though better than the base"),
             (80, 20, 82, "Slightly behind the copy on rows it had never seen, though better than the base"),

@@ -208,7 +208,7 @@ extension RunCard {
     /// The section on the training data.
     var data: String {
         let manifest = dossier.manifest
-        var source = "Problems of the task \(Markdown.code(task))"
+        var source = "\(finalTest == nil ? "Problems" : "Rows") of the task \(Markdown.code(task))"
         if let file = manifest.taskFile {
             let form = file.path.hasSuffix(".job") ? "prepared as a job file" : "a file"
             source += ", \(form) with SHA-256 \(Markdown.code(file.contentHash))"
@@ -237,7 +237,8 @@ extension RunCard {
         return """
             ## Data
 
-            \(source). All are of the training split, and evaluation problems are never trained on. \
+            \(source). All are of the training split, and \(finalTest == nil ? "evaluation problems" : "held-out and test rows") are \
+            never trained on. \
             \(learned)
             """
     }
@@ -271,18 +272,19 @@ struct FrontMatter {
 
     /// The final figures in the form of a model index; empty if they are not of these weights.
     private var results: [String] {
-        if let tested = card.finalTest?.after { return index(of: [("greedy", tested.accuracy)], on: .sealed, n: tested.n) }
+        if let test = card.finalTest {
+            let accuracy = index(of: [("greedy", test.after.accuracy)], on: .sealed, n: test.after.n, called: "test rows")
+            guard test.primaryMeasure != nil, case let own = test.primary(test.after), own.value.value.isFinite else { return accuracy }
+            return accuracy + Self.metric(own.key, named: "\(own.name) \(own.fullText)", value: own.value.value)
+        }
         guard let after = card.sealed?.after else { return [] }
-        return index(of: Scores(after).named, on: after.split, n: after.outcomes.count)
+        return index(of: Scores(after).named, on: after.split, n: after.outcomes.count, called: "\(after.split.rawValue) problems")
     }
 
-    private func index(of scores: [(name: String, estimate: Estimate)], on split: Split, n: Int) -> [String] {
+    private func index(of scores: [(name: String, estimate: Estimate)], on split: Split, n: Int, called items: String) -> [String] {
         let metrics = scores.flatMap { name, estimate in
-            [
-                "    - type: \(Self.quoted(name == "greedy" ? "accuracy" : name))",
-                "      name: \(Self.quoted("\(name), 95 % interval \(Figures.interval(estimate))"))",
-                "      value: \(String(format: "%.4f", estimate.value))",
-            ]
+            Self.metric(
+                name == "greedy" ? "accuracy" : name, named: "\(name), 95 % interval \(Figures.interval(estimate))", value: estimate.value)
         }
         return [
             "model-index:",
@@ -291,11 +293,15 @@ struct FrontMatter {
             "  - task:",
             "      type: text-generation",
             "    dataset:",
-            "      name: \(Self.quoted("\(card.task), \(split.rawValue) problems, n = \(n)"))",
+            "      name: \(Self.quoted("\(card.task), \(items), n = \(n)"))",
             "      type: \(Self.quoted(card.task))",
             "      split: \(split.rawValue)",
             "    metrics:",
         ] + metrics
+    }
+
+    private static func metric(_ type: String, named name: String, value: Double) -> [String] {
+        ["    - type: \(quoted(type))", "      name: \(quoted(name))", "      value: \(String(format: "%.4f", value))"]
     }
 
     /// A text in double quotes, as JSON writes it, which is YAML too.

@@ -124,12 +124,31 @@ extension ImprovementResult {
         return blocks.joined(separator: "\n\n")
     }
 
-    /// The result as a section of a model card, in Markdown.
+    /// The job and the result as sections of a model card, in Markdown.
     public var cardSection: String {
         let rows = scores.map { "| \($0.name) | \(primary($0).fullText) | \($0.n) |" }
-        let head = ["## Result of the improvement", "", "\(headline). \(basis)", "", "| | \(primary(after).name) | n |", "|---|---|---|"]
-        return (head + rows + [""] + verdicts).joined(separator: "\n")
+        let head = [
+            "## Result of the improvement", "", "\(headline). \(basis)", "", "| | \(primary(after).name) | rows |", "|---|---|---|",
+        ]
+        return jobSection + "\n\n" + (head + rows + [""] + verdicts).joined(separator: "\n")
     }
+
+    /// The section of a model card that names the columns, the labels and the measure.
+    private var jobSection: String {
+        func item(_ title: String, _ names: [String]?) -> String? {
+            guard let names, !names.isEmpty else { return nil }
+            let more = names.count > Self.mostListedNames ? ", and \(names.count - Self.mostListedNames) more" : ""
+            return "- \(title): " + names.prefix(Self.mostListedNames).map(Markdown.code).joined(separator: ", ") + more
+        }
+        let labelTitle = "\(kind == "entities" ? "Entity types" : "Labels") (\(labels?.count ?? 0))"
+        let items: [String?] = [
+            item("Input columns", inputColumns), item("Answer columns", answerColumns), item(labelTitle, labels),
+            "- Measure: \(Markdown.text(primary(after).name))",
+        ]
+        return "## Job\n\n" + items.compactMap(\.self).joined(separator: "\n")
+    }
+
+    private static let mostListedNames = 200
 
     /// The result as one HTML page that needs no network.
     ///
@@ -209,7 +228,7 @@ extension ImprovementResult {
         if let trials {
             HTMLReport.section("Trials", note: "The models that competed on the held-out rows. \(timeSpent).") {
                 HTMLReport.table(
-                    [.text("model"), .figures("time"), .figures("result"), .figures("n")],
+                    [.text("model"), .figures("time"), .figures("result"), .figures("rows")],
                     rows: trials.map { ["\($0.title)", "\(Figures.seconds($0.seconds))", "\($0.text)", "\($0.n)"] })
             }
         }
@@ -218,7 +237,7 @@ extension ImprovementResult {
     private var leadSentence: String {
         let own = primary(after)
         return (primaryMeasure == nil && isAgreement != true ? "\(own.fullText) of its answers are right" : "\(own.name) \(own.fullText)")
-            + ", n = \(after.n)."
+            + ", on \(counted(after.n, "test row"))."
     }
 
     private func cells(of score: Score) -> [Markup] {
@@ -239,7 +258,7 @@ extension ImprovementResult {
             tag("p", class: "lead") { Markup(text: leadSentence) }
             verdicts.map { verdict in tag("p", class: "notice") { Markup(text: verdict) } }
             HTMLReport.table(
-                [.text(""), .figures("\(primary(after).name)"), .figures("n"), .figures("lead of the improved model"), .figures("p")],
+                [.text(""), .figures("\(primary(after).name)"), .figures("rows"), .figures("lead of the improved model"), .figures("p")],
                 rows: scores.map { cells(of: $0) })
             tag("p", class: "legend") { Markup(text: basis) }
             tag("h3") { "The rows" }
@@ -255,20 +274,21 @@ extension ImprovementResult {
     private var stageSection: Markup {
         HTMLReport.section(
             "Stages",
-            note: "Greedy answers on the held-out rows that the gate needed. \(timeSpent).\(budget.map { " \($0.sentence)." } ?? "")"
+            note: "Greedy answers on the held-out rows that each decision needed. \(timeSpent).\(budget.map { " \($0.sentence)." } ?? "")"
         ) {
             HTMLReport.table(
-                [.text("learned from"), .figures("time"), .figures("before → after"), .figures("n"), .text("gate")],
+                [.text("learned from"), .figures("time"), .figures("before → after"), .figures("rows"), .text("decision")],
                 rows: stages.map { stage in
                     let verdict = tag("span", class: stage.isPromoted ? "tag good" : "tag bad") {
                         Markup(text: stage.decision)
                     }
+                    let reason = PlainWords.aboutRows(PlainWords.sentence(stage.reason))
                     return [
                         "\(stage.source) (\(stage.recipe))", "\(Figures.seconds(stage.seconds))", "\(stage.course)", "\(stage.n)",
                         Markup([
                             verdict,
                             tag("div", class: "reason") {
-                                Markup(text: stage.hasFinalist == false ? "No candidate was ahead on the training rows." : stage.reason)
+                                Markup(text: stage.hasFinalist == false ? "No candidate was ahead on the training rows." : reason)
                             },
                         ]),
                     ]

@@ -46,6 +46,9 @@ extension ImprovementResult {
 
     /// The conclusion about the model, in a few words.
     public var headline: String {
+        if let strongest = strongestBeaten {
+            return "Better than the \(strongest.name) and the \(startName)\(measureInWords) on rows it had never seen" + reservation
+        }
         guard let other = baselines.first(where: { $0.name == rival }) else { return headlineBesideStart }
         let measured = primary(other)
         let lead = measured.difference?.value ?? 0
@@ -58,6 +61,18 @@ extension ImprovementResult {
         if isClear && lead > 0 { return "Better than the \(startName) and the \(rows)" + reservation }
         let standing = isClear ? "Worse than" : lead > 0 ? "Not clearly ahead of" : lead < 0 ? "Slightly behind" : "Level with"
         return "\(standing) the \(rows), though better than the \(startName)" + reservation
+    }
+
+    /// The strongest baseline that the improved model clearly beats, if a weaker baseline stands in for the base model; else nil.
+    ///
+    /// It is also nil if the lead over the rival is not clear, since the headline must then say so.
+    private var strongestBeaten: Score? {
+        func isBeaten(_ score: Score) -> Bool { (primary(score).difference?.value ?? 0) > 0 && (primary(score).pValue ?? 1) < Self.level }
+        guard from == nil, startName != "base model", isChanged, isProved == true,
+            baselines.allSatisfy({ $0.name != rival || isBeaten($0) })
+        else { return nil }
+        let stronger = baselines.filter { isBeaten($0) && primary($0).value.value > primary(before).value.value }
+        return stronger.max { primary($0).value.value < primary($1).value.value }
     }
 
     private var measureInWords: String { primaryMeasure == nil && isAgreement != true ? "" : " in \(primary(before).name)" }
@@ -76,8 +91,15 @@ extension ImprovementResult {
         }
         guard isProved != nil else { return "No improvement shown on the test rows" }
         guard let rowsToDecide else { return "Gain not proved: level with the \(startName)\(measure) on \(before.n) test rows" }
-        return "Gain not proved: \(gain > 0 ? "ahead of" : "behind") the \(startName)\(measure), "
-            + "within the noise of \(before.n) test rows; about \(rowsToDecide) would decide"
+        return "Gain not proved: \(gain > 0 ? "ahead of" : "behind") the \(startName)\(measure), but within the noise of \(before.n) "
+            + "test rows; a difference of this size takes about \(Self.rounded(rowsToDecide)) test rows to prove"
+    }
+
+    /// A rough estimate, with two significant digits.
+    private static func rounded(_ count: Int) -> Int {
+        var unit = 1
+        while count / unit >= 100 { unit *= 10 }
+        return (count + unit / 2) / unit * unit
     }
 
     /// The end of the headline if a continued model has lost on a group of rows, or if its old labels were not tested.
@@ -104,7 +126,7 @@ extension ImprovementResult {
     private var remedy: String {
         if winner != nil { return "Give it more time or more rows" }
         let own = budget == nil ? "Give the model more time or take a larger one" : "Take a larger model or --teacher"
-        return own + (encoderCommand == nil ? "" : "; or use --by encoder, which keeps the best of the cheap models")
+        return own + (encoderCommand == nil ? "" : "; or use --by encoder, which keeps the best predictor")
     }
 }
 

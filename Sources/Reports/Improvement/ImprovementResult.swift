@@ -211,6 +211,12 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var kind = ""
     /// A one-sentence description of the job that was recognised in the file.
     public var job = ""
+    /// The columns that the model reads; nil or empty if they are not known, as in results of earlier releases.
+    package var inputColumns: [String]?
+    /// The columns whose values the model has learned to give; nil or empty if there are none, or they are not known.
+    package var answerColumns: [String]?
+    /// The labels that the model chooses from, or its entity types; nil or empty if the job has none, or they are not known.
+    package var labels: [String]?
     /// A description of how the test answers were produced and judged.
     public var measure = ""
     /// The improved model's score on the test rows.
