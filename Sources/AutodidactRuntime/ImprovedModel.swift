@@ -33,12 +33,7 @@ public struct ImprovedModel: Sendable {
     }
 
     /// The labels or the types of entity that it knows; empty for other jobs.
-    public var labels: [String] {
-        guard let codec = card.job.codec, codec.kind != .passage, name != Self.languageModel || card.job.labels.isEmpty else {
-            return card.job.labels
-        }
-        return codec.names
-    }
+    public var labels: [String] { card.job.knownLabels }
 
     /// The columns that its questions are made of; empty if its rows had a standard form, such as `prompt` or `messages`.
     public var inputColumns: [String] { card.job.columns.prompt }

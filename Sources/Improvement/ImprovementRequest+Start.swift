@@ -129,7 +129,7 @@ extension JobTask {
         if job.header.harness != nil { return nil }
         if kind == .programs || card.judge == .program { return try await runFirstSolutions(files: files) }
         // Queries have run when the rows were read, and preferences are ranked.
-        guard card.judge == .rules, !card.startsProcesses, kind != .queries, kind != .preferences else { return nil }
+        guard card.judge == .rules, !card.startsProcesses, !kind.traits.isExecuted, kind != .preferences else { return nil }
         var faults: [(row: Job.Row, reason: String)] = []
         for problem in problems {
             try Task.checkCancellation()

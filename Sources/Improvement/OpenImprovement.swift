@@ -228,7 +228,7 @@ final class OpenImprovement {
             stage.hasFinalist == false
             ? "had no finalist: no candidate was ahead on the training rows" + (stage.isCut == true ? " when its budget ran out" : "")
             : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) on \(rows)"
-                + (stage.isPromoted ? "" : " (\(PlainWords.sentence(generation.decision.reason)))")
+                + (stage.isPromoted ? "" : " (\(PlainWords.aboutRows(PlainWords.sentence(generation.decision.reason))))")
         environment.notify("Stage \(record.stages.count) \(outcome)")
         if let found = stage.foundResponses { environment.notify("It found responses for \(counted(found, "row")).") }
     }
@@ -264,6 +264,10 @@ final class OpenImprovement {
         }
         result.selfTeaching = analysis.selfTeaching(in: stages)
         result.id = record.id
+        let (header, columns) = (record.header, record.header.columns)
+        result.inputColumns = columns.prompt + (columns.impliedPrompt ?? [])
+        result.answerColumns = columns.answers ?? (columns.answer ?? columns.impliedAnswer).map { [$0] }
+        result.labels = header.knownLabels.isEmpty ? nil : header.knownLabels
         result.isAgreement = record.header.isLog
         if let accuracy = record.request.sure {
             let certification = Certification(

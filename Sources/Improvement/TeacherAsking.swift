@@ -95,7 +95,7 @@ struct TeacherAsking {
     /// - Throws: `BadInput` if the calls are too few for a job, or the first responses cannot be used; the errors of the teacher.
     mutating func run() async throws -> TeacherAnswers {
         let affordable = min(calls - checks.count, prompts.count)
-        guard affordable + rows.given.count >= JobOutline.fewestRows, affordable >= 2 * Self.batch else {
+        guard affordable + rows.given.count >= Job.fewestRows, affordable >= 2 * Self.batch else {
             let remedy = affordable < prompts.count ? "raise --calls" : "add rows without an answer"
             throw BadInput("--teacher can answer \(counted(affordable, "row")), which is too few to learn from and test on; \(remedy)")
         }

@@ -94,3 +94,11 @@ package struct JobCard: Sendable, VersionedFile {
     /// The verifier of an exported card if a program or a model judged the responses.
     package static let externalVerifier = "external"
 }
+
+extension Job.Header {
+    /// The labels, or the types of entity; empty for other jobs.
+    package var knownLabels: [String] {
+        guard let codec, codec.kind != .passage else { return labels }
+        return codec.names
+    }
+}

@@ -105,7 +105,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             let rows = try RowFile(try OpenedTask.bytes(of: path, asTask: task.fields), named: path, fields: task.fields)
             let (read, faults) = try JSONLTask.examine(rows, fields: task.fields, verifier: verifier, runner: host.needed)
             try read.checkRubric()
-            if read.problems.isEmpty, faults.count >= JobOutline.fewestRows, let first = faults.first {
+            if read.problems.isEmpty, faults.count >= Job.fewestRows, let first = faults.first {
                 let error = TaskFileError(file: path, line: first.line, unit: first.unit, fault: first.fault, others: faults.count - 1)
                 if task.mayBeJob(despite: error) { throw error }
             }
@@ -154,7 +154,7 @@ public struct CheckRequest: Sendable, Hashable, Codable {
     /// Whether a file that only implies its verifier has enough rows for a job, but too few in a split by hash.
     private func needsSplitsOfJob(_ opened: OpenedTask) -> Bool {
         let rows: Int = opened.rowTask?.table.problems.count ?? 0
-        guard task.verifier == nil, task.tableOption == nil, rows >= JobOutline.fewestRows else { return false }
+        guard task.verifier == nil, task.tableOption == nil, rows >= Job.fewestRows else { return false }
         do { try opened.checkSplits(for: RunSettings()) } catch { return true }
         return false
     }

@@ -8,7 +8,7 @@ import Texts
 extension Job {
     /// Whether responses have steps before their answer.
     package var hasWorkedSolutions: Bool {
-        [.numbers, .math, .choices].contains(header.kind) && rows.contains { ($0.response?.count ?? 0) > ($0.reference?.count ?? 0) + 12 }
+        header.kind.traits.mayHaveWorkedSolutions && rows.contains { ($0.response?.count ?? 0) > ($0.reference?.count ?? 0) + 12 }
     }
 
     /// The summary for a terminal.
@@ -19,26 +19,6 @@ extension Job {
         let train = answered(.train)
         if let harness = header.harness { return summary(in: harness) }
 
-        let kind =
-            switch header.kind {
-            case .labels: "labels (\(header.labels.count) different ones)"
-            case .shortAnswers: header.verifier == nil ? "short answers" : "texts"
-            case .objects: header.codec?.kind == .entities ? "JSON objects that quote entities of the text" : "JSON objects"
-            case .numbers: "numbers"
-            case .math: "mathematics"
-            case .choices: "multiple choice"
-            case .queries: "SQL queries"
-            case .toolCalls: "tool calls"
-            case .programs: "Python programs with tests"
-            case .text: "free text"
-            case .labelSets: "sets of labels"
-            case .scores: "scores"
-            case .entities: "entities"
-            case .passages: "questions on a passage"
-            case .calculations: "calculations"
-            case .exact: "answers that must be equal character by character"
-            case .preferences: "preferences (pairs of a chosen and a rejected response)"
-            }
         let places: [String?] = [header.verifier.map { "judged by \($0.shown)" }, header.readColumns]
         let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
         let counts = [
@@ -47,7 +27,7 @@ extension Job {
             unlabelled > 0 ? "\(counted(unlabelled, "row")) without an answer" : nil,
             hasGate ? "\(answered(.heldOut).count) held out for the gate, \(answered(.sealed).count) for the test" : nil,
         ]
-        let job = [kind + (hasWorkedSolutions ? " with worked solutions" : "")] + places.compactMap(\.self)
+        let job = [header.kindName + (hasWorkedSolutions ? " with worked solutions" : "")] + places.compactMap(\.self)
         let sizes = counts.compactMap(\.self).joined(separator: ", ")
         let unread = header.unreadColumns(hasAlternatives: rows.contains { $0.alternatives != nil })
         return "The rows were taken for \(job.joined(separator: ", ")): \(sizes).\(unread)"
@@ -94,13 +74,6 @@ extension Job {
     }
 }
 
-extension JobOutline {
-    /// The columns that are read and those that are left out, in one or two sentences.
-    package var columnSummary: String {
-        "It finds \(header.readColumns ?? "the usual columns").\(header.unreadColumns(hasAlternatives: hasAlternatives))"
-    }
-}
-
 extension Job.Header {
     /// The columns that are read, as a phrase; nil if they were not recorded.
     fileprivate var readColumns: String? {
@@ -128,8 +101,7 @@ extension Job.Header {
     }
 
     private var readsSolutions: Bool {
-        let kinds: [JobKind] = [.numbers, .math, .choices, .calculations, .queries]
-        return kinds.contains(kind) || columns.answer == nil && columns.impliedAnswer == nil
+        kind.traits.readsSolutionColumn || columns.answer == nil && columns.impliedAnswer == nil
     }
 
     /// Whether an agent or an environment writes the prompts, so that the model does not get those of the rows.

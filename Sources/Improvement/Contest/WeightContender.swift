@@ -132,7 +132,7 @@ final class WeightContender: Contender {
 
     /// Whether a local model writes free text, which a frequency penalty may keep from repeating itself.
     private var mayLoop: Bool {
-        record.header.kind == .text && record.header.harness == nil && !open.job.job.hasTools && model.trained.policy is EmbeddedPolicy
+        record.header.kind.traits.mayLoop && record.header.harness == nil && !open.job.job.hasTools && model.trained.policy is EmbeddedPolicy
     }
 
     func learn() async throws -> String {

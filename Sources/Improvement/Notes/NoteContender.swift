@@ -253,7 +253,7 @@ extension PreparedJob {
         notebook.keep(Note(.system, instruction))
         let answers = Dictionary(job.answered(.train).map { ($0.prompt, $0.response) }) { first, _ in first }
         for note in notebook.notes(of: .example) {
-            if case let answer?? = answers[note.topic], answer != note.text, job.header.kind == .labels || job.header.kind == .shortAnswers
+            if case let answer?? = answers[note.topic], answer != note.text, job.header.kind.traits.hasPlainAnswers
             {
                 notebook.keep(Note(.example, answer, topic: note.topic))
             }

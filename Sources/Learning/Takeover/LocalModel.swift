@@ -78,5 +78,5 @@ struct LocalModel: Sendable {
 
 extension Job.Header {
     /// Whether two answers can be compared without a database, tests or the user's own verifier.
-    var isComparable: Bool { verifier == nil && ![.queries, .programs, .text, .scores, .preferences].contains(kind) }
+    var isComparable: Bool { verifier == nil && !kind.traits.isExecuted && !kind.traits.isGraded && kind != .preferences }
 }

@@ -207,6 +207,9 @@ package struct Job: Sendable, Hashable {
         return "responses are not compared with the answers by chrF or other measures, because of \(counted(count, "row")) without one"
     }
 
+    /// The fewest answered rows of a job.
+    package static let fewestRows = JobSplits.fewestRows
+
     /// The fewest rows without a response that are worth self-teaching; fewer would hardly change a model.
     package static let fewestIncomplete = 16
 

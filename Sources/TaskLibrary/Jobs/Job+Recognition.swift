@@ -1,37 +1,6 @@
 import Autodidact
 import Texts
 
-/// The job that a file would give, estimated from its first rows without reading the others.
-package struct JobOutline: Sendable {
-    package let header: Job.Header
-    /// The sizes of the measured splits, if no prompt has a twin.
-    package let sizes: (heldOut: Int, sealed: Int)
-    /// Whether one of the first rows lists further references beside its answer.
-    package let hasAlternatives: Bool
-
-    /// The fewest rows of a job.
-    package static let fewestRows = JobSplits.fewestRows
-    private static let sampledRows = 50
-
-    /// The outline of a file with so many usable rows.
-    ///
-    /// - Throws: `JobError` if the rows make no job.
-    package init(of file: RowFile, rows count: Int, fields: RowFields, kind: JobKind?, options: JobReader.Options) throws(JobError) {
-        guard count >= JobSplits.fewestRows else { throw JobError("it needs at least \(JobSplits.fewestRows) rows with an answer") }
-        // The caller has read all rows, and reports those that are not well-formed.
-        let rows = file.rows.prefix(Self.sampledRows).compactMap { try? $0.members() }.map(JobFields.init)
-        var header = Job.Header(name: file.name, kind: .shortAnswers, columns: JobColumns())
-        try header.recognise(rows, of: file, fields: fields, kind: kind, hasDatabase: false, options: options)
-        self.header = header
-        sizes = JobSplits.sizes(of: count)
-        let columns = header.columns
-        hasAlternatives = rows.contains { row in
-            guard let listed = row[JobFields.referencesName]?.spelled.elements, listed.count > 1 else { return false }
-            return columns.readableAnswer(in: row).map { listed.contains($0.value) } ?? true
-        }
-    }
-}
-
 extension Job.Header {
     /// Finds the columns and the kind of a file's rows.
     ///
