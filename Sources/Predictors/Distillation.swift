@@ -62,25 +62,25 @@ struct Distillation {
     }
 
     /// A new network on words that has learned the lessons, with its optimiser steps.
-    func network(on lessons: [Example], secondsLeft: () -> Double) throws -> (member: Member, steps: Int) {
+    func network(on lessons: [Example], secondsLeft: () -> Double) throws -> (member: any Member, steps: Int) {
         var network = WordNetwork(reading: Array(lessons.prefix(rows.count)), outputs: space.width, key: key("weights"))
         let steps = try network.train(on: lessons, gain: Self.temperature, key: key("order"), secondsLeft: secondsLeft) { softened, row in
             space.slopes(of: softened.map { $0 * Self.temperature }, for: lessons[row])
         }
-        return (.network(network), steps)
+        return (network, steps)
     }
 
     /// An encoder after it has learned the lessons, with its optimiser steps; nil if the time is too short.
     func encoder(from start: Leaderboard.Entry, on lessons: [Example], cores: Cores, secondsLeft: () -> Double) throws
-        -> (member: Member, steps: Int)?
+        -> (member: any Member, steps: Int)?
     {
-        guard case .encoder(let features, let head) = start.member else { preconditionFailure("only an encoder is fine-tuned") }
-        var settings = FineTuning.Settings(for: features, kind: space.kind, rows: rows.count)
+        guard let encoder = start.member as? EncoderWithHead else { preconditionFailure("only an encoder is fine-tuned") }
+        var settings = FineTuning.Settings(for: encoder.features, kind: space.kind, rows: rows.count)
         settings.mostSteps = max(settings.mostSteps, lessons.count / settings.batch)
         guard secondsLeft() > Double(2 * FineTuning.warmUp * settings.batch) * PredictorSearch.trainingCost * start.pace else { return nil }
-        let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: cores)
+        let tuning = FineTuning(encoder.features, head: encoder.head, space: space, settings: settings, cores: cores)
         let steps = try tuning.run(on: lessons, key: key("encoder"), secondsLeft: secondsLeft)
-        return (.encoder(tuning.encoder, tuning.head), steps)
+        return (EncoderWithHead(tuning.encoder, tuning.head), steps)
     }
 
     /// The variation at each place after the rows, given the teacher's logits of the rows.

@@ -15,7 +15,7 @@ package enum ExportChecksums {
     package static func write(in export: URL, files: [String], predictor subfolder: String) throws {
         let folder = export.appending(path: subfolder)
         let own: [String] = try FileManager.default.subpathsOfDirectory(atPath: folder.path).filter { path in
-            path.hasSuffix(".json") || path.hasSuffix(Member.checksumFile)
+            path.hasSuffix(".json") || path.hasSuffix(MemberFolder.checksumFile)
         }
         let paths: [String] = files + own.sorted().map { "\(subfolder)/\($0)" }
         let lines: [String] = try paths.map { "\(ContentHash.hexadecimal(of: try text(of: $0, in: export)))  \($0)\n" }

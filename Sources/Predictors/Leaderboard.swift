@@ -11,12 +11,12 @@ struct Leaderboard {
         /// The name of the pretrained encoder; nil for a model on words.
         let base: String?
         let card: Predictor.Card.Entry
-        let member: Member
+        let member: any Member
         let logits: [[Float]]
         /// The seconds that it takes to answer a row.
         let pace: Double
 
-        init(_ member: Member, kind: String, base: String? = nil, logits: [[Float]], pace: Double = 0) {
+        init(_ member: any Member, kind: String, base: String? = nil, logits: [[Float]], pace: Double = 0) {
             card = Predictor.Card.Entry(name: base.map { "\(kind) \($0)" } ?? kind, folder: member.folderName, input: member.input)
             self.kind = kind
             self.base = base
@@ -26,7 +26,7 @@ struct Leaderboard {
         }
 
         /// A member of a stored predictor, whose card has the kind and the base only in its name; an encoder's kind has two words.
-        init(_ member: Member, storedAs card: Predictor.Card.Entry, logits: [[Float]]) {
+        init(_ member: any Member, storedAs card: Predictor.Card.Entry, logits: [[Float]]) {
             let base = card.input == nil ? nil : card.name.split(separator: " ", maxSplits: 2).dropFirst(2).first.map(String.init)
             self.init(member, kind: base.map { String(card.name.dropLast($0.count + 1)) } ?? card.name, base: base, logits: logits)
         }

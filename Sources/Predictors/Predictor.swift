@@ -48,7 +48,7 @@ package struct Predictor: Sendable {
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
             // A program that reads only earlier formats would ignore these parts, and answer differently.
             let isRecent = codec.isRecent || output.readsWholeTexts != nil
-            let hasNetwork = members.contains { $0.folder.hasPrefix(Member.networkPrefix) }
+            let hasNetwork = MemberFolder.format(of: members.map(\.folder)) >= WordNetwork.format
             format =
                 hasNetwork ? 6 : codec.callsTools ? 5 : isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
             self.name = name
@@ -60,7 +60,7 @@ package struct Predictor: Sendable {
     }
 
     let card: Card
-    let members: [Member]
+    let members: [any Member]
     private let cores: Cores
     /// Predictions take whole cores, so they stay off the threads of Swift's tasks.
     private let queue = DispatchQueue(label: "autodidact.predictor")
@@ -95,7 +95,7 @@ package struct Predictor: Sendable {
         return ContentHash.hexadecimal(of: parts.joined(separator: "\n"))
     }
 
-    init(_ card: Card, members: [Member], cores: Cores) {
+    init(_ card: Card, members: [any Member], cores: Cores) {
         self.card = card
         self.members = members
         self.cores = cores
@@ -189,7 +189,7 @@ extension Predictor {
             space.width == OutputSpace.outputNames(space.kind, names: card.codec.names).count,
             space.transitions.map({ $0.scores.count == space.width * space.width }) ?? true
         else { throw Self.damage(of: file) }
-        let members = try card.members.map { try Member(folder: folder.appending(path: $0.folder), input: $0.input, space: space) }
+        let members = try card.members.map { try MemberFolder.read(folder.appending(path: $0.folder), input: $0.input, space: space) }
         self.init(card, members: members, cores: cores)
     }
 

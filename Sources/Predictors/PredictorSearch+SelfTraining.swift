@@ -90,7 +90,7 @@ extension PredictorSearch {
         guard rows >= smallestPool else { return nil }
         if rows < unanswered { notes.append("the cheap models use \(rows) of \(unanswered) rows without an answer") }
         var teachers = Teachers(given: examples, pool: Array(pool.prefix(rows)), heldOut: board.examples, space: space, cores: cores)
-        for entry in board.entries.filter({ $0.base == nil }) + chosen { try teachers.add(entry) }
+        for entry in board.entries.filter({ $0.member is WordModel }) + chosen { try teachers.add(entry) }
         return teachers
     }
 
@@ -119,16 +119,16 @@ extension PredictorSearch {
         func first(affording passes: Double) -> Leaderboard.Entry? {
             teachers.entries.first { $0.base != nil && trainingSeconds(at: $0.pace) > passes * learning * $0.pace }
         }
-        guard let teacher = first(affording: 1) ?? first(affording: 0.6), case .encoder(let features, let head) = teacher.member else {
+        guard let teacher = first(affording: 1) ?? first(affording: 0.6), let encoder = teacher.member as? EncoderWithHead else {
             return nil
         }
         teachers.refitWords(to: lessons, positions: wordPositions)
-        var settings = FineTuning.Settings(for: features, kind: space.kind, rows: rows.count)
+        var settings = FineTuning.Settings(for: encoder.features, kind: space.kind, rows: rows.count)
         settings.mostSteps = max(100, rows.count / settings.batch)
-        let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: cores)
+        let tuning = FineTuning(encoder.features, head: encoder.head, space: space, settings: settings, cores: cores)
         let steps = try tuning.run(on: rows, noise: InputNoise(of: rows), key: key, secondsLeft: { trainingSeconds(at: teacher.pace) })
         if steps == 0 { return nil }
-        let member = Member.encoder(tuning.encoder, tuning.head)
+        let member = EncoderWithHead(tuning.encoder, tuning.head)
         let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
         let student = Leaderboard.Entry(member, kind: Self.fineTuned, base: teacher.base, logits: logits, pace: teacher.pace)
         guard !student.hasDiverged else {

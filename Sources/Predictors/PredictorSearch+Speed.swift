@@ -62,7 +62,7 @@ extension PredictorSearch {
             teacher: teacher, rows: teacher.isSelfTrained ? examples + pool : examples, key: key("distillation"))
         let reserve = (1 - (mayHaveEncoder ? Self.teachingShare.encoder : Self.teachingShare.network)) * secondsLeft()
         let lessons = try distillation.lessons { secondsLeft() > reserve }
-        func offer(_ student: (member: Member, steps: Int), kind: String, base: String? = nil) throws -> String? {
+        func offer(_ student: (member: any Member, steps: Int), kind: String, base: String? = nil) throws -> String? {
             let logits = try student.member.logits(of: board.examples, in: space, cores: cores).rows
             let entry = Leaderboard.Entry(student.member, kind: kind, base: base, logits: logits)
             if entry.hasDiverged { return Self.divergence(of: entry.card.name) }

@@ -148,7 +148,9 @@ package struct PredictorSearch {
     /// - Parameter encoders: The first is always tried, and the others as the time allows.
     package mutating func run(encoders: [EncoderSource]) throws -> [String] {
         if examples.isEmpty { return notes }
-        if space.kind != .passage { try fitWords(share: encoders.isEmpty && !hasPool ? 0.7 : 0.25) }
+        let share = encoders.isEmpty && !hasPool ? 0.7 : 0.25
+        // Only an encoder can mark an answer in a passage.
+        for learner in MemberFolder.types where space.kind != .passage { try learner.compete(in: &self, deadline: share * seconds) }
         var starts: [Start] = []
         for (place, encoder) in encoders.enumerated() where !isSolved && elapsed() < (place == 0 ? 1 : Self.frozenShare) * seconds {
             let checkpoint: EncoderCheckpoint
@@ -183,21 +185,6 @@ package struct PredictorSearch {
 
     /// The texts or words that a model on words learns; with up to 200 outputs they take about a fifth of the time.
     var mostWordPositions: Int { Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))) }
-
-    /// Fits the model on words, and again on more rows if its measured pace allows that within a share of the time.
-    private mutating func fitWords(share: Double) throws {
-        var rows = Example.first(of: examples, positions: mostWordPositions)
-        let began = elapsed()
-        var model = WordModel(training: rows, in: space)
-        let affordable = Double(rows.count) * (share * seconds - elapsed()) / max(elapsed() - began, 1e-9)
-        let more = Example.first(of: examples, positions: 1_000_000).prefix(Int(max(0, min(affordable, Double(examples.count)))))
-        if more.count > rows.count && more.count >= min(examples.count, rows.count * 5 / 4) {
-            rows = Array(more)
-            model = WordModel(training: rows, in: space)
-        }
-        if rows.count < examples.count { notes.append("the linear model on words learns from \(rows.count) of \(examples.count) rows") }
-        try enter(Leaderboard.Entry(.words(model), kind: "linear model on words", logits: board.examples.map(model.logits)), began: 0)
-    }
 
     /// Fits a head to a frozen encoder; nil if the time is too short, for an optional one to read all rows.
     private mutating func probe(_ features: EncoderFeatures, name: String, isOptional: Bool) throws -> Start? {
@@ -240,7 +227,7 @@ package struct PredictorSearch {
                 try board.loss(of: logits(under: $0))
             }
         let validated = logits(under: head)
-        let entry = Leaderboard.Entry(.encoder(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace)
+        let entry = Leaderboard.Entry(EncoderWithHead(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace)
         try enter(entry, began: began)
         return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)
     }
@@ -300,7 +287,7 @@ package struct PredictorSearch {
         let kind = Self.fineTuned
         var stopping = EarlyStopping()
         func validate(afterSteps steps: Int) throws -> Bool {
-            let member = Member.encoder(tuning.encoder, tuning.head)
+            let member = EncoderWithHead(tuning.encoder, tuning.head)
             let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
             let entry = Leaderboard.Entry(member, kind: kind, base: name, logits: logits, pace: start.pace)
             if !entry.hasDiverged { try stopping.add(entry, afterSteps: steps, on: board) }
@@ -323,7 +310,7 @@ package struct PredictorSearch {
     static func divergence(of name: String) -> String { "the \(name) diverged, and is left out" }
 
     /// Validates a model and reports it, unless it has diverged.
-    private mutating func enter(_ entry: Leaderboard.Entry, began: Double) throws {
+    mutating func enter(_ entry: Leaderboard.Entry, began: Double) throws {
         if entry.hasDiverged { return noteDivergence(of: entry.card.name) }
         let alone = try board.candidate(of: [entry])
         try enter(entry, as: alone, steps: nil, began: began)

@@ -44,20 +44,21 @@ struct Teachers {
         let work = LongWork("answering the rows without an answer", of: pool.count, "rows", isCountedBelow: false)
         defer { work.end() }
         teachers.removeAll { $0.entry.base == entry.base }
-        guard space.kind == .label, case .encoder(let features, let head) = entry.member else {
+        guard space.kind == .label, let encoder = entry.member as? EncoderWithHead else {
             let logits: [[Float]] = try Self.blocks(of: pool).flatMap { block in
                 defer { work.advance(by: block.count) }
                 return try entry.member.logits(of: block, in: space, cores: cores).rows
             }
             return teachers.append(Teacher(entry: entry, logits: logits))
         }
+        let features = encoder.features
         let rows = given + pool + heldOut
         var vectors: [Float] = []
         for block in Self.blocks(of: rows) {
             vectors += try features.values(of: block.map(features.tokens), cores: cores)
             work.reach(pool.count * (vectors.count / features.width) / rows.count)
         }
-        teachers.append(Teacher(entry: entry, logits: logits(of: vectors, under: head).pool, vectors: vectors))
+        teachers.append(Teacher(entry: entry, logits: logits(of: vectors, under: encoder.head).pool, vectors: vectors))
         graph = nil
     }
 
@@ -85,14 +86,14 @@ struct Teachers {
     mutating func refitWords(to lessons: [Lesson], positions: Int) {
         guard let index = teachers.firstIndex(where: { $0.entry.base == nil }) else { return }
         let model = WordModel(training: Example.first(of: lessons.map(\.example), positions: positions), in: space)
-        let entry = Leaderboard.Entry(.words(model), kind: teachers[index].entry.kind, logits: heldOut.map(model.logits))
+        let entry = Leaderboard.Entry(model, kind: teachers[index].entry.kind, logits: heldOut.map(model.logits))
         teachers[index] = Teacher(entry: entry, logits: pool.map(model.logits))
     }
 
     /// Fits a new head of labels to each encoder's vectors.
     mutating func refitHeads(to lessons: [Lesson], isLate: () -> Bool) throws {
         for (index, teacher) in teachers.enumerated() {
-            guard case .encoder(let features, _) = teacher.entry.member else { continue }
+            guard let features = (teacher.entry.member as? EncoderWithHead)?.features else { continue }
             let width = features.width
             let blocks: [(examples: [Example], vectors: [Float])] = Self.blocks(of: lessons).map { block in
                 (block.map(\.example), block.flatMap { teacher.vectors[($0.row * width)..<(($0.row + 1) * width)] })
@@ -103,7 +104,8 @@ struct Teachers {
             }
             let found = logits(of: teacher.vectors, under: head)
             let old = teacher.entry
-            let entry = Leaderboard.Entry(.encoder(features, head), kind: old.kind, base: old.base, logits: found.heldOut, pace: old.pace)
+            let entry = Leaderboard.Entry(
+                EncoderWithHead(features, head), kind: old.kind, base: old.base, logits: found.heldOut, pace: old.pace)
             teachers[index] = Teacher(entry: entry, logits: found.pool, vectors: teacher.vectors)
         }
     }

@@ -1,4 +1,5 @@
 import TaskLibrary
+import Tensors
 
 /// A linear model on the n-grams of a text, or for entities on each word's spelling and neighbours.
 struct WordModel: Sendable {
@@ -52,5 +53,38 @@ extension WordModel {
             _ = OutputSpace.crossEntropy(&slopes, at: stride(from: 0, to: space.width, by: 1), right: tags[row], smoothing: 0)
             return slopes
         }
+    }
+}
+
+extension WordModel: ArrayMember {
+    static let folderPrefix = "words-"
+    static let format = 1
+
+    /// Fits the model, and again on more rows if its measured pace allows that before the deadline.
+    static func compete(in search: inout PredictorSearch, deadline: Double) throws {
+        let examples = search.examples
+        var rows = Example.first(of: examples, positions: search.mostWordPositions)
+        let began = search.elapsed()
+        var model = WordModel(training: rows, in: search.space)
+        let affordable = Double(rows.count) * (deadline - search.elapsed()) / max(search.elapsed() - began, 1e-9)
+        let more = Example.first(of: examples, positions: 1_000_000).prefix(Int(max(0, min(affordable, Double(examples.count)))))
+        if more.count > rows.count && more.count >= min(examples.count, rows.count * 5 / 4) {
+            rows = Array(more)
+            model = WordModel(training: rows, in: search.space)
+        }
+        let kind = "linear model on words"
+        if rows.count < examples.count { search.notes.append("the \(kind) learns from \(rows.count) of \(examples.count) rows") }
+        try search.enter(Leaderboard.Entry(model, kind: kind, logits: search.board.examples.map(model.logits)), began: 0)
+    }
+
+    init?(arrays: [String: [Float]], space: OutputSpace) {
+        guard let classifier = WordClassifier(arrays: arrays, analyzer: Self.analyzer(for: space), outputs: space.width) else { return nil }
+        self.init(classifier: classifier, space: space)
+    }
+
+    var arrays: [String: [Float]] { classifier.arrays }
+
+    func logits(of examples: [Example], in space: OutputSpace, cores: Cores) -> Output {
+        (examples.map(logits(of:)), Set(examples.indices.filter { cuts(examples[$0]) }), nil)
     }
 }

@@ -128,15 +128,24 @@ struct WordNetwork: Sendable {
     }
 }
 
-// MARK: - Storage
+extension WordNetwork: ArrayMember {
+    static let folderPrefix = "network-"
+    static let format = 6
 
-extension WordNetwork {
-    /// The whole model as named arrays.
+    func logits(of examples: [Example], in space: OutputSpace, cores: Cores) -> Output {
+        (space.divided(logits(of: examples), among: examples), [], nil)
+    }
+
     var arrays: [String: [Float]] {
         var arrays = features.arrays
         arrays[Self.tableName] = Self.floats(table)
         for array in perceptron.parameters.namedArrays { arrays[array.name] = array.floats }
         return arrays
+    }
+
+    init?(arrays: [String: [Float]], space: OutputSpace) {
+        guard Self.kinds.contains(space.kind) else { return nil }
+        self.init(arrays: arrays, outputs: space.width)
     }
 
     /// A stored model; nil if the arrays do not fit together.

@@ -41,7 +41,7 @@ struct DistillationTests {
     private static func entry(_ features: EncoderFeatures, _ head: TaskHead, on examples: [Example], in space: OutputSpace) throws
         -> Leaderboard.Entry
     {
-        let member = Member.encoder(features, head)
+        let member = EncoderWithHead(features, head)
         let logits = try member.logits(of: examples, in: space, cores: Cores(1)).rows
         return Leaderboard.Entry(member, kind: "frozen encoder", base: "tiny as it is", logits: logits)
     }
@@ -173,7 +173,7 @@ struct DistillationTests {
         let lessons = try distillation.lessons { true }
         #expect(lessons.count == (kind == .entities ? 5 : 1) * rows.count && lessons.allSatisfy { !$0.words.isEmpty })
 
-        func distance(of member: Member) throws -> Float {
+        func distance(of member: any Member) throws -> Float {
             let logits = try member.logits(of: lessons, in: space, cores: Cores(1)).rows
             return zip(logits, lessons).flatMap { space.slopes(of: $0, for: $1) }.reduce(0) { $0 + $1 * $1 }
         }

@@ -16,7 +16,7 @@ struct EarlyStoppingTests {
         let job = Job(header: Job.Header(name: "letters", kind: .labels, columns: JobColumns(), labels: labels), rows: rows)
         let space = OutputSpace(.label, names: labels, training: [])
         let board = Leaderboard(job: job, codec: try #require(AnswerCodec(job)), space: space, cores: Cores(1))
-        let member = Member.words(WordModel(training: board.examples, in: space))
+        let member = WordModel(training: board.examples, in: space)
         var stopping = EarlyStopping()
         for (index, errors) in counts.enumerated() {
             let logits: [[Float]] = (0..<100).map { row in row.isMultiple(of: 2) == (row >= errors) ? [2, 0] : [0, 2] }

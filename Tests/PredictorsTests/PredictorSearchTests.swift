@@ -49,7 +49,7 @@ struct PredictorSearchTests {
         let examples = Self.examples(kind)
         let space = OutputSpace(kind, names: ["x", "y"], training: examples)
         let features = EncoderFeatures(checkpoint: try EncoderCheckpoint(folder: encoder), input: input)
-        func logits(of member: Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
+        func logits(of member: any Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
         let vectors = try features.values(of: examples.map(features.tokens), cores: Cores(1))
         let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head(
             isLate: { false }, validationLoss: { _ in 0 })
@@ -58,14 +58,16 @@ struct PredictorSearchTests {
             let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: Cores(count))
             let steps = try tuning.run(on: examples, key: SeedTree(root: 1)) { 1 }
             #expect(steps == 150)
-            return Member.encoder(tuning.encoder, tuning.head)
+            return EncoderWithHead(tuning.encoder, tuning.head)
         }
         let after = try logits(of: tuned[0])
-        #expect(try space.loss(of: after, for: examples) < 0.7 * space.loss(of: logits(of: .encoder(features, head)), for: examples))
+        #expect(try space.loss(of: after, for: examples) < 0.7 * space.loss(of: logits(of: EncoderWithHead(features, head)), for: examples))
         #expect(try logits(of: tuned[1]) == after)
-        try await inFolder { folder in
+        try await inFolder { parent in
+            let folder = parent.appending(path: tuned[0].folderName)
+            try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
             try tuned[0].save(to: folder, names: OutputSpace.outputNames(kind, names: ["x", "y"]))
-            #expect(try logits(of: Member(folder: folder, input: input, space: space)) == after)
+            #expect(try logits(of: MemberFolder.read(folder, input: input, space: space)) == after)
         }
     }
 

@@ -69,7 +69,7 @@ struct SelfTrainingTests {
         let job = job(unanswered: 0)
         let space = OutputSpace(.label, names: Self.labels, training: [])
         var board = Leaderboard(job: job, codec: try #require(AnswerCodec(job)), space: space, cores: Cores(1))
-        let member = Member.words(WordModel(training: board.examples, in: space))
+        let member = WordModel(training: board.examples, in: space)
         let candidates: [Leaderboard.Candidate] = try [2, 6, 7, 1].map { (errors: Int) -> Leaderboard.Candidate in
             let logits: [[Float]] = board.examples.enumerated().map { ($1.target == .label(0)) == ($0 >= errors) ? [2, 0] : [0, 2] }
             return try board.candidate(of: [Leaderboard.Entry(member, kind: "model", logits: logits)])

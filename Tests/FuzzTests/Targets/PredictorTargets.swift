@@ -66,7 +66,7 @@ private struct StoredPredictors: Sendable {
         guard let codec = AnswerCodec(job) else { throw Violation("\(answers) have no codec") }
         let examples = rows.map { Predictors.Example(texts: [$0.prompt], target: codec.target(of: $0), kind: codec.kind) }
         let space = OutputSpace(codec.kind, names: codec.names, training: examples)
-        let member = Predictors.Member.words(WordModel(training: examples, in: space))
+        let member = WordModel(training: examples, in: space)
         let entry = Predictor.Card.Entry(name: "words", folder: member.folderName, input: nil)
         return Predictor(Predictor.Card(name: "words", codec: codec, output: space, members: [entry]), members: [member], cores: Cores(1))
     }
