@@ -20,7 +20,7 @@ extension CompareResult {
         }
         if let measure = standings[0].measure { caveats.append("Ranks and tests are by \(measure.name), in points of at most 100.") }
         if unjudged > 0 { caveats.append("Left out because a verdict is missing: \(counted(unjudged, "row")).") }
-        let spent = contestants.map { Double($0.tokens) }
+        let spent = contestants.filter(\.kind.spendsTokens).map { Double($0.tokens) }
         if let least = spent.min(), let most = spent.max(), most > 1.1 * least {
             let isFrugal = contestants.contains { $0.kind == .solver && !$0.isCutShort && Double($0.tokens) < 0.95 * Double(tokens) }
             caveats.append(
@@ -34,7 +34,13 @@ extension CompareResult {
                 "\(Self.list(idle)) took no optimiser step: there was nothing to learn from, as with a model that is never right, or the "
                     + "tokens ran out first.")
         }
-        if kinds == [.recipe, .solver] {
+        for standing in contestants {
+            guard let predictor = standing.predictor else { continue }
+            caveats.append(
+                "\(standing.name) uses no tokens, so it got the seconds in its settings; the clock may change its result. It chose the "
+                    + "\(predictor) on the held-out rows, on which no contestant is tested.")
+        }
+        if kinds.isSuperset(of: [.recipe, .solver]) {
             caveats.append(
                 "A recipe spent its tokens once, on training. A solver spent them on these rows, and pays again for each later one.")
         }
@@ -58,17 +64,18 @@ extension CompareResult {
         func points(_ difference: Estimate) -> [String] { [Figures.signed(difference.value), Figures.interval(difference)] }
         let ranking = standings.map { standing -> [String] in
             let gain: Estimate? = standing.measure?.difference ?? standing.gain
+            let spent: String = standing.kind.spendsTokens ? Figures.count(standing.tokens) : ""
+            let perAnswer: String = standing.kind == .predictor ? "" : Figures.count(standing.tokensPerAnswer.rounded())
             return [standing.name, standing.scoreText, Figures.interval(standing.score)]
                 + (gain.map(points) ?? ["", ""])
-                + [standing.kind == .base ? "" : Figures.count(standing.tokens), Figures.count(standing.tokensPerAnswer.rounded())]
-                + [Figures.seconds(standing.seconds)]
+                + [spent, perAnswer, Figures.seconds(standing.seconds)]
         }
         let tests = pairs.map { pair -> [String] in
             let verdict = PlainWords.verdict(isSignificant: pair.isSignificant, beside: pair.difference)
             return ["\(pair.first) − \(pair.second)"] + points(pair.difference) + [verdict]
         }
         let settings = standings.filter { !$0.settings.isEmpty }.map { standing in
-            [standing.name, standing.settings.map { $0.replacing(/^(recipe|solver)\./, with: "") }.joined(separator: " ")]
+            [standing.name, standing.settings.map { $0.replacing(/^(recipe|solver|predictor)\./, with: "") }.joined(separator: " ")]
         }
         let time = Figures.seconds(seconds) + (timeLimit.map { " of \(Figures.seconds($0))" } ?? "")
         let use = standings[0].command.map { [winner == nil ? "use the first" : "use it", $0] }
@@ -92,7 +99,10 @@ extension CompareResult {
     var scoreName: String { standings[0].measure?.name ?? "accuracy" }
 
     /// The model, the task and the sizes, in one line.
-    var basis: String { "\(shortName(model)) on \(shortName(task)): \(n) test rows, \(Figures.count(tokens)) tokens for each contestant" }
+    var basis: String {
+        let each = standings.contains { $0.kind == .predictor } ? "recipe or solver" : "contestant"
+        return "\(shortName(model)) on \(shortName(task)): \(n) test rows, \(Figures.count(tokens)) tokens for each \(each)"
+    }
 
     private static let legend = """
         Gain (over the base model) and lead are in points, and intervals are 95 %. 'Beyond the noise' allows for the number of \

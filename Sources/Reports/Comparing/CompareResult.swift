@@ -1,9 +1,9 @@
 public import Autodidact
 import Foundation
 
-/// The result of `compare`: the scores of the base model and of each contestant (a recipe or solver), with a test of each pair.
+/// The result of `compare`: the scores of the base model and of each contestant (a recipe, solver or predictor), with a test of each pair.
 public struct CompareResult: Sendable, Hashable, Codable {
-    /// The way in which a contestant spends its tokens.
+    /// The way in which a contestant spends its budget.
     public enum Kind: String, Sendable, Hashable, Codable {
         /// The untouched model, which answers greedily.
         case base
@@ -11,13 +11,18 @@ public struct CompareResult: Sendable, Hashable, Codable {
         case recipe
         /// Answering the test rows with the untouched model.
         case solver
+        /// The search for a predictor, which gets time in place of tokens.
+        case predictor
+
+        /// Whether such a contestant gets the token budget.
+        var spendsTokens: Bool { self == .recipe || self == .solver }
     }
 
     /// The result of one contestant, or of the base model.
     public struct Standing: Sendable, Hashable, Codable {
         /// The contestant as the user named it, or `base model`.
         public let name: String
-        /// Whether this entry is the base model, a recipe or a solver.
+        /// Whether this entry is the base model, a recipe, a solver or a predictor.
         public let kind: Kind
         /// The share of right answers, with its 95 % Wilson interval.
         public let accuracy: Estimate
@@ -33,9 +38,11 @@ public struct CompareResult: Sendable, Hashable, Codable {
         public let tokensPerAnswer: Double
         /// The number of optimiser steps that led from the base model to the tested model; nil unless a recipe trained weights.
         public let optimizerSteps: Int?
+        /// The model that a predictor's search chose, such as `fine-tuned encoder`; nil for other contestants.
+        public let predictor: String?
         /// The wall-clock time, including the test.
         public let seconds: Double
-        /// Whether the time limit stopped the contestant before it had spent its token budget.
+        /// Whether the time limit stopped the contestant before it had spent its budget.
         public let isCutShort: Bool
         /// The contestant's settings, whether the user gave them or `compare` chose them.
         ///
@@ -95,7 +102,7 @@ public struct CompareResult: Sendable, Hashable, Codable {
     public let n: Int
     /// The number of test rows that were left out because the base model or a contestant got no verdict on them.
     public let unjudged: Int
-    /// The token budget of each contestant.
+    /// The token budget of each recipe and solver.
     public let tokens: Int
     /// The base model, as the user named it or as it was chosen by default.
     public var model = ""
@@ -145,8 +152,8 @@ public struct CompareResult: Sendable, Hashable, Codable {
                 gain: outcome.kind == .base ? nil : ImprovementResult.Score("", right: verdicts(base), improved: right).difference,
                 measure: measured(outcome.name, against: outcome.kind == .base ? nil : base.name),
                 tokens: outcome.tokens, tokensPerAnswer: Double(outcome.answers.tokens) / Double(rows.count),
-                optimizerSteps: outcome.optimizerSteps, seconds: outcome.seconds, isCutShort: outcome.isCutShort,
-                settings: outcome.settings, command: outcome.command, verdicts: right)
+                optimizerSteps: outcome.optimizerSteps, predictor: outcome.predictor, seconds: outcome.seconds,
+                isCutShort: outcome.isCutShort, settings: outcome.settings, command: outcome.command, verdicts: right)
         }.sorted { $0.score.value > $1.score.value }
         let pairs = Self.pairs(of: standings) { measured($0, against: $1) }
         let leaders = standings.filter { other in

@@ -37,6 +37,7 @@ package struct ContestantOutcome: Sendable, Hashable, Codable {
     package var answers: TestAnswers
     package var tokens = 0
     package var optimizerSteps: Int?
+    package var predictor: String?
     package var seconds = 0.0
     package var isCutShort = false
     package var settings: [String] = []

@@ -42,7 +42,7 @@ struct ComparePlot: Sendable {
         let score = standing.score
         let leads = result.leaders.contains(standing.name)
         let style = leads ? "" : "before"
-        let tokens = standing.kind == .base ? "" : "\(Figures.count(standing.tokens)) tokens"
+        let tokens = standing.kind.spendsTokens ? "\(Figures.count(standing.tokens)) tokens" : ""
         return Markup([
             SVGPlot.label(cut(standing.name, to: Self.longestName), at: (frame.x.start - 14, y + 4), anchor: "end"),
             SVGPlot.line((frame.x(score.low), y), (frame.x(score.high), y), class: "whisker \(style)"),
