@@ -14,11 +14,15 @@ struct CompareCommand: AsyncParsableCommand {
             Each contestant starts from the same model and gets the same number of tokens. All are tested on the same rows, pair by \
             pair, with Holm's correction. A file is read as improve reads it, unless --verifier or another option of eval says how. \
             If it is interrupted, the same command continues.
+
+            The contestant 'encoder' searches for a predictor as 'improve --by encoder' does. It uses no tokens, so it gets an equal \
+            share of the time instead. Its settings are embeddings and seconds.
             """)
 
     @Argument(
         help: ArgumentHelp(
-            "Two or more of 'autodidact recipes' and 'autodidact solvers', each as NAME or NAME:key=value,…", valueName: "contestant"))
+            "Two or more of 'autodidact recipes', 'autodidact solvers' and encoder, each as NAME or NAME:key=value,…",
+            valueName: "contestant"))
     var contestants: [String] = []
 
     @OptionGroup var task: TaskOptions
@@ -33,7 +37,8 @@ struct CompareCommand: AsyncParsableCommand {
     @OptionGroup var limit: TimeOptions
 
     @Option(
-        help: ArgumentHelp("The tokens of each contestant, in place of --time; the result is then repeatable.", valueName: "n"),
+        help: ArgumentHelp(
+            "The tokens of each contestant, in place of --time; the result is then repeatable, except for encoder's.", valueName: "n"),
         transform: WholeNumber.reader(CompareRequest.tokenRange))
     var tokens: Int?
 

@@ -56,7 +56,8 @@ struct Arena {
         }
         improvement.seed = request.seed
         improvement.precision = request.precision
-        var read = try await Self.openTask(of: request, host: host)
+        var read = try await Self.openTask(of: request, hasPredictors: lineUp.predictors > 0, host: host)
+        if lineUp.predictors > 0 { _ = try PredictorContestant.job(of: read) }
         read.overlongRule = .leftOut
         let stated: String = read.prepared?.instruction ?? request.instruction ?? ""
         let instruction = try noted?.recordedInstruction ?? stated
@@ -127,7 +128,8 @@ struct Arena {
         preferences = try Self.preferences(of: request, for: lineUp, job: task.prepared?.preferences)
         teacher = try await taught?.policy(
             for: task, levels: request.levels, instruction: instruction, endsLines: read.prepared != nil, settings: backend, host: host)
-        testRows = try Self.testRows(of: task, for: request, clock: environment.world.clock).filter { task.overlong[$0.id] == nil }
+        testRows = try Self.testRows(of: task, for: request, hasPredictors: lineUp.predictors > 0, clock: environment.world.clock)
+            .filter { task.overlong[$0.id] == nil }
         sharedPrefix = try await Self.sharedPrefix(of: Array(testRows.prefix(ComparisonBudget.fewestRows)), in: task.family, for: policy)
     }
 
@@ -153,19 +155,22 @@ struct Arena {
         if let model { try await model.trained.policy.restore(model.base) }
     }
 
-    /// The greedy answers of the policy in its present state, or with notes.
-    func greedyAnswers(to rows: [Problem], as name: String, by noted: NotedPolicy? = nil, usage: PolicyUsage? = nil) async throws
+    /// The greedy answers of the policy in its present state, or of another one; a predictor's answers count no tokens.
+    func greedyAnswers(to rows: [Problem], as name: String, by other: (any Policy)? = nil, usage: PolicyUsage? = nil) async throws
         -> TestAnswers
     {
         let work = LongWork(
             "testing \(name.shown)", of: rows.count, "rows", isCountedBelow: (usage ?? PolicyUsage(of: family)).maximumTurns == 1)
         defer { work.end() }
-        let episodes = try await GreedyAnswers(family: family, policy: noted ?? policy, usage: usage).episodes(on: rows)
+        let isPredictor = other is PredictorPolicy
+        let answers = GreedyAnswers(family: family, policy: other ?? policy, isUnconstrained: isPredictor, usage: usage)
+        let episodes = try await answers.episodes(on: rows)
         var limit = UnscorableLimit()
         try limit.count(episodes)
         try limit.finishEvaluation()
         let measured = measure?.statistics(ofEpisodes: episodes)
-        return TestAnswers(episodes.map(\.verdict), tokens: episodes.reduce(0) { $0 + $1.sampledTokens }, statistics: measured)
+        let tokens = isPredictor ? 0 : episodes.reduce(0) { $0 + $1.sampledTokens }
+        return TestAnswers(episodes.map(\.verdict), tokens: tokens, statistics: measured)
     }
 
     /// The statistics of a solver's responses for the measure that ranks; nil if accuracy does.
@@ -202,7 +207,7 @@ struct Arena {
         return (["autodidact", name] + arguments.map(\.shellWord)).joined(separator: " ") + places.map(CommandPlaces.option).joined()
     }
 
-    private static func openTask(of request: CompareRequest, host: ProgramHost) async throws -> OpenedTask {
+    private static func openTask(of request: CompareRequest, hasPredictors: Bool, host: ProgramHost) async throws -> OpenedTask {
         var task = request.task
         task.test = request.test ?? task.test
         task.database = request.database ?? task.database
@@ -210,7 +215,8 @@ struct Arena {
         var reading = try TaskReading(for: [try request.model.flatMap { try host.environment.result(named: $0) }])
         reading.instruction = request.instruction
         reading.reportsJob = false
-        reading.keepsHash = true
+        // A job that keeps its earlier hash loses its codec.
+        reading.keepsHash = !hasPredictors
         return try await host.task(recognising: task, levels: request.levels, for: reading)
     }
 
@@ -222,15 +228,17 @@ struct Arena {
         return try job.map { OpenedPreferences(try PreferenceFile($0, named: path), path: path) }
     }
 
-    /// The sealed rows and, since no gate reads them, the held-out ones, unless the user has named the test rows.
-    private static func testRows(of task: OpenedTask, for request: CompareRequest, clock: any WorldClock) throws -> [Problem] {
+    /// The sealed rows and, since no gate reads them, the held-out ones, unless there is a test file or a predictor chooses on them.
+    private static func testRows(of task: OpenedTask, for request: CompareRequest, hasPredictors: Bool, clock: any WorldClock) throws
+        -> [Problem]
+    {
         let hasTestFile = task.prepared?.files.test != nil
         let most = max(ComparisonBudget.mostRows, request.rows ?? 0)
         let evaluator = Evaluator(
             family: task.family, levels: request.levels, settings: EvaluationSettings(problems: most, sealedProblems: most),
             meter: PhaseMeter(clock: clock))
         var rows: [Problem] = []
-        for split in hasTestFile ? [Split.sealed] : [.sealed, .heldOut] {
+        for split in hasTestFile || hasPredictors ? [Split.sealed] : [.sealed, .heldOut] {
             if rows.count < most && task.count(split, levels: request.levels) != 0 { rows += try evaluator.problems(split) }
         }
         let (slug, needed) = (task.family.card.slug, request.rows ?? ComparisonBudget.fewestRows)

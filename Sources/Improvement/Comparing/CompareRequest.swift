@@ -16,7 +16,7 @@ import Texts
 /// print(result.headline, result.plot)
 /// ```
 public struct CompareRequest: Sendable, Hashable, Codable {
-    /// The recipes and solvers, each as `NAME` or `NAME:key=value,…`.
+    /// The recipes, the solvers and `encoder` (the search for a predictor), each as `NAME` or `NAME:key=value,…`.
     public var contestants: [String]
     /// The task; a file is read as in `improve`, unless a verifier, a rubric, a harness, or a field of choices, level or setup is named.
     public var task: TaskRequest
@@ -24,7 +24,7 @@ public struct CompareRequest: Sendable, Hashable, Codable {
     public var model: String?
     /// The time limit, without a model's download; nil for twenty minutes, unless `tokens` is set.
     public var seconds: Double?
-    /// The tokens of each contestant, in place of a time limit; the result is then repeatable.
+    /// The tokens of each contestant, in place of a time limit; the result is then repeatable, except for a predictor's.
     public var tokens: Int?
     /// The number of test rows; nil for as many as the time allows, at most 1,000.
     public var rows: Int?

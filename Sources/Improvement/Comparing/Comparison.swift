@@ -18,10 +18,10 @@ final class Comparison {
     /// The contestants that have not competed yet, in the order of `budget.demands`.
     private let waiting: [any Contestant]
     private let budget: ComparisonBudget
+    private let lineUp: LineUp
     private var failures: [CompareResult.Failure] = []
 
-    /// The share of the time limit that is planned; the rest is for costs that the pilots underestimate.
-    private static let plannedShare = 0.9
+    private static let plannedShare = ComparisonBudget.plannedShare
     private static let baseName = "base model"
 
     /// Checks the contestants, runs their pilots, chooses tokens and rows, and tests the base.
@@ -34,17 +34,19 @@ final class Comparison {
         let earlier = try stored?.record()
         if let earlier, earlier.leavesRoom == nil { try opened.limitToGivenAnswers() }
         arena = opened
+        self.lineUp = lineUp
         if earlier == nil, let outdated = try stored?.outdated() {
             notify(
                 "note: this comparison starts anew, since the program's version, the model, the verifier or the rows have changed after "
                     + "it was interrupted; \(outdated.path) can be removed")
         }
-        watch = Stopwatch(clock: clock, from: (earlier?.seconds ?? 0) + opening.seconds - arena.downloadSeconds)
         let finished = earlier?.outcomes.map(\.name) ?? []
         if earlier != nil { notify("Resuming an interrupted comparison: \(finished.count) of \(lineUp.entries.count) have finished.") }
         let contestants = try await Self.contestants(lineUp.entries.filter { !finished.contains($0.name) }, in: arena) {
             try openStore(false)
         }
+        let downloads = contestants.reduce(arena.downloadSeconds) { $0 + $1.downloadSeconds }
+        watch = Stopwatch(clock: clock, from: (earlier?.seconds ?? 0) + opening.seconds - downloads)
 
         var base = TimedBase(arena: arena, outcome: earlier?.base)
         if earlier == nil { try await base.answer(upTo: ComparisonBudget.fewestRows) }
@@ -72,8 +74,9 @@ final class Comparison {
         let (notify, tokens) = (arena.host.environment.notify, record.tokens)
         let rows = Array(arena.testRows.prefix(record.base.answers.verdicts.count))
         let planned = budget.demands.map { budget.seconds(of: $0, tokens: tokens, rows: rows.count) }
+        let budgeted = "\(Figures.count(tokens)) tokens" + (lineUp.predictors > 0 ? " (a predictor gets time instead)" : "")
         notify(
-            "Each contestant gets \(Figures.count(tokens)) tokens and \(rows.count) test rows; the base model "
+            "Each contestant gets \(budgeted) and \(rows.count) test rows; the base model "
                 + "\(finding(on: record.base.answers)).")
         for (index, contestant) in waiting.enumerated() {
             notify("\(contestant.name.shown): about \(Figures.seconds(planned[index]))")
@@ -95,6 +98,7 @@ final class Comparison {
 
         var again = arena.request
         (again.model, again.seconds, again.tokens, again.rows, again.output) = (arena.modelName, nil, tokens, rows.count, nil)
+        again.settings += lineUp.chosenSettings
         var result = try CompareResult(
             base: record.base, contestants: record.outcomes, failures: failures, tokens: tokens, measure: ranking)
         (result.model, result.task) = (arena.modelName, arena.request.task.name ?? arena.family.card.slug)
@@ -129,18 +133,19 @@ final class Comparison {
         try folder.save(record)
     }
 
-    /// The contestants in the user's order; solvers are prepared only once all recipes have been accepted.
+    /// The contestants in the user's order; solvers are prepared only once all others have been accepted.
     private static func contestants(_ entries: [LineUp.Entry], in arena: Arena, store: () throws -> RunStore?) async throws
         -> [any Contestant]
     {
-        var recipes: [Int: any Contestant] = [:]
+        var accepted: [Int: any Contestant] = [:]
         for (index, entry) in entries.enumerated() {
             if let solver = entry.solver() { try solver.resolved().check(arena.family) }
+            if entry.isPredictor { accepted[index] = try await PredictorContestant(entry, in: arena) }
             guard let recipe = entry.recipe else { continue }
             if recipe is any NoteRecipe.Type {
-                recipes[index] = try NoteContestant(entry, of: recipe, in: arena)
+                accepted[index] = try NoteContestant(entry, of: recipe, in: arena)
             } else {
-                recipes[index] = try await RecipeContestant(entry, of: recipe, in: arena)
+                accepted[index] = try await RecipeContestant(entry, of: recipe, in: arena)
             }
         }
         var contestants: [any Contestant] = []
@@ -148,7 +153,7 @@ final class Comparison {
             if let solver = entry.solver() {
                 let contestant = try await SolverContestant(entry, of: solver, in: arena, store: store)
                 contestants.append(contestant)
-            } else if let contestant = recipes[index] {
+            } else if let contestant = accepted[index] {
                 contestants.append(contestant)
             }
         }
@@ -181,7 +186,11 @@ final class Comparison {
             guard least > plannedShare * limit else { continue }
             // Each contestant that has not been measured is assumed to cost the mean of the others, its pilot included.
             let mean = (least - began - Double(rows - base.rows) * base.secondsPerResponse) / Double(ready.count)
-            let all = least + mean * Double(contestants.count - ready.count - failures.count)
+            let predictors = contestants.count { $0 is PredictorContestant }
+            let measurable = least + mean * Double(max(0, contestants.count - predictors - ready.count - failures.count))
+            // Predictors come last. Their time grows with the limit, so the others must fit into the rest.
+            let rest = 1 - Double(predictors) * ComparisonBudget.predictorShare(among: contestants.count)
+            let all = max(measurable, (measurable - budget.fixedSeconds) / rest)
             throw BadInput(
                 "\(Figures.seconds(limit)) is too little to compare these with model '\(arena.modelName)' on this machine; give about "
                     + "--time \(TimeLimit.advised(least: all / plannedShare)) or more, or name fewer contestants or a smaller "

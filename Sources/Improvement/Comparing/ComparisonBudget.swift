@@ -12,6 +12,8 @@ struct ComparisonBudget {
         var responsesPerRow = 0.0
         /// The seconds of a solver for a row at its default number of attempts.
         var usualSecondsPerRow = 0.0
+        /// The seconds that it takes whatever the tokens and rows: those of a predictor's search.
+        var fixedSeconds = 0.0
 
         func leastTokens(rows: Int) -> Double { tokens + tokensPerRow * Double(rows) }
     }
@@ -21,8 +23,15 @@ struct ComparisonBudget {
     var secondsPerResponse: Double
 
     static let fewestRows = 12, mostRows = 1_000
+    /// The share of the time limit that is planned; the rest is for costs that the pilots underestimate.
+    static let plannedShare = 0.9
     /// The share of the time that goes into testing if recipes are trained.
     private static let testShare = 0.35
+
+    var fixedSeconds: Double { demands.reduce(0) { $0 + $1.fixedSeconds } }
+
+    /// The share of the planned time that each predictor gets among so many contestants; the base model and the pilots take one too.
+    static func predictorShare(among contestants: Int) -> Double { 1 / Double(contestants + 1) }
 
     /// The fewest tokens with which all contestants work.
     func leastTokens(rows: Int) -> Int { Int((demands.map { $0.leastTokens(rows: rows) }.max() ?? 0).rounded(.up)) }
@@ -32,7 +41,8 @@ struct ComparisonBudget {
 
     /// The seconds of a contestant, its test included.
     func seconds(of demand: Demand, tokens: Int, rows: Int) -> Double {
-        (demand.isScalable ? Double(tokens) : demand.leastTokens(rows: rows)) * demand.secondsPerToken + testSeconds(of: demand, rows: rows)
+        let spent = demand.isScalable ? Double(tokens) : demand.leastTokens(rows: rows)
+        return spent * demand.secondsPerToken + demand.fixedSeconds + testSeconds(of: demand, rows: rows)
     }
 
     /// The seconds of the base and all contestants with the fewest tokens.
@@ -42,7 +52,7 @@ struct ComparisonBudget {
     func rows(within seconds: Double, among range: ClosedRange<Int>) -> Int {
         let responses = demands.reduce(1) { $0 + $1.responsesPerRow }
         let greedy = responses * secondsPerResponse / (responses > 1 ? Self.testShare : 1)
-        let affordable = seconds / max(1e-9, demands.reduce(greedy) { $0 + $1.usualSecondsPerRow })
+        let affordable = (seconds - fixedSeconds) / max(1e-9, demands.reduce(greedy) { $0 + $1.usualSecondsPerRow })
         var rows = Int(max(Double(range.lowerBound), min(Double(range.upperBound), affordable)))
         while rows > range.lowerBound && leastSeconds(rows: rows) > seconds { rows -= 1 }
         return rows

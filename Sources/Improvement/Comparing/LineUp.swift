@@ -6,11 +6,12 @@ import Texts
 
 /// The contestants of a request with their settings, as far as they can be checked without a task and a model.
 struct LineUp {
-    /// A recipe or a solver as the user named it.
+    /// A recipe, a solver or a predictor as the user named it.
     struct Entry {
         enum Method {
             case recipe(any Recipe.Type)
             case solver(SolverCard)
+            case predictor
         }
 
         let name: String
@@ -22,10 +23,15 @@ struct LineUp {
     private(set) var entries: [Entry]
     /// The assignments of `--set` that belong to the model and to remote backends.
     private(set) var modelSettings: [String] = [], backendSettings: [String] = []
+    /// The assignments that were derived from the time limit, which a repetition without a limit must state.
+    private(set) var chosenSettings: [String] = []
 
     /// The only key of a run's settings that a contestant may have.
     static let generations = "generations"
     static let recipePrefix = RecipeSizing.prefix
+    /// The keys of a predictor: its encoder, as `improve --embeddings` names it, and the time of its search.
+    static let embeddings = predictorPrefix + "embeddings", seconds = predictorPrefix + "seconds"
+    fileprivate static let predictorPrefix = "predictor.", predictorName = "encoder"
 
     /// - Throws: `BadInput` or `SettingsError` for unknown names and keys, for fewer than two contestants, and for equal ones.
     init(_ request: CompareRequest) throws {
@@ -47,6 +53,16 @@ struct LineUp {
         guard entries.count >= 2 else {
             throw BadInput("name at least two recipes or solvers, as in 'autodidact compare sft grpo --task rows.csv'")
         }
+        guard predictors < entries.count else {
+            throw BadInput("name a recipe or a solver beside 'encoder'; 'autodidact improve FILE --by encoder' compares only predictors")
+        }
+        if entries.contains(where: { $0.isPredictor && $0.settings[Self.seconds] == nil }) {
+            let limit = request.timeLimit ?? ImprovementRequest.defaultSeconds
+            let time = ComparisonBudget.plannedShare * limit * ComparisonBudget.predictorShare(among: entries.count)
+            let value = "\(max(1, Int(time.rounded())))"
+            try share(Self.seconds, value)
+            chosenSettings = ["\(Self.seconds)=\(value)"]
+        }
         var seen: [[String]: String] = [:]
         for entry in entries {
             guard let twin = seen.updateValue(entry.name, forKey: try entry.identity()) else { continue }
@@ -58,6 +74,8 @@ struct LineUp {
     }
 
     var hasRecipes: Bool { entries.contains { $0.recipe != nil } }
+    /// The number of contestants that search for a predictor.
+    var predictors: Int { entries.count(where: \.isPredictor) }
 
     fileprivate static func parts(of assignment: some StringProtocol) -> (key: String, value: String)? {
         let parts = assignment.split(separator: "=", maxSplits: 1, omittingEmptySubsequences: false).map { String($0).withoutOuterSpace }
@@ -73,7 +91,7 @@ struct LineUp {
             throw BadInput(
                 "--set \(key.shown): no contestant has this setting; "
                     + (meant.map { "did you mean '\($0)'?" }
-                        ?? "compare takes recipe.*, solver.*, generations, adapter.*, conversation and backend.*"))
+                        ?? "compare takes recipe.*, solver.*, predictor.*, generations, adapter.*, conversation and backend.*"))
         }
         let open = owners.filter { entries[$0].settings[key] == nil }
         if open.isEmpty { throw SettingsError.noEffect(key: key, because: "each contestant that has it states its own value") }
@@ -81,7 +99,7 @@ struct LineUp {
     }
 
     private func checkResources(of request: CompareRequest) throws {
-        if let harness = request.task.harness, let solver = entries.first(where: { $0.recipe == nil }) {
+        if let harness = request.task.harness, let solver = entries.first(where: { $0.solver() != nil }) {
             throw BadInput("solver '\(solver.name.shown)' gives single responses, and \(harness.option) plays episodes; compare recipes")
         }
         let unused = [
@@ -98,7 +116,7 @@ extension LineUp.Entry {
     fileprivate init(_ text: String) throws {
         let slug = String(text.prefix { $0 != ":" })
         (name, method, settings) = (text, try Self.method(named: slug), [:])
-        let prefix = recipe == nil ? SolverRequest.prefix : LineUp.recipePrefix
+        let prefix = isPredictor ? LineUp.predictorPrefix : recipe == nil ? SolverRequest.prefix : LineUp.recipePrefix
         var last: String?
         for part in slug == text ? [] : text.dropFirst(slug.count + 1).split(separator: ",", omittingEmptySubsequences: false) {
             if let (short, value) = LineUp.parts(of: part) {
@@ -116,6 +134,16 @@ extension LineUp.Entry {
     }
 
     var recipe: (any Recipe.Type)? { if case .recipe(let type) = method { type } else { nil } }
+    var isPredictor: Bool { if case .predictor = method { true } else { false } }
+
+    /// The time of a predictor's search.
+    func searchSeconds() throws -> Double {
+        let text = settings[LineUp.seconds] ?? ""
+        guard let seconds = Double(text), (1...1e6).contains(seconds) else {
+            throw BadInput("\(LineUp.seconds) is '\(text.shown)'; allowed: a number from 1 to 1000000")
+        }
+        return seconds
+    }
 
     /// Whether it learns from `--teacher`, unless its settings name another source.
     var takesTeacher: Bool {
@@ -136,13 +164,14 @@ extension LineUp.Entry {
             || solver.lines.contains { $0.key == SolverRequest.prefix + "check" && $0.value == CheckChoice.auto.rawValue }
     }
 
-    /// The request of a solver, without a critic; nil for a recipe.
+    /// The request of a solver, without a critic; nil for other contestants.
     func solver() -> SolverRequest? {
         if case .solver(let card) = method { SolverRequest(card.slug, settings: settings.assignments) } else { nil }
     }
 
     fileprivate func keys() throws -> [String] {
-        try recipe.map { $0.settingLines.map(\.key) + [LineUp.generations] } ?? solver()?.resolved().lines.map(\.key) ?? []
+        if isPredictor { return [LineUp.embeddings, LineUp.seconds] }
+        return try recipe.map { $0.settingLines.map(\.key) + [LineUp.generations] } ?? solver()?.resolved().lines.map(\.key) ?? []
     }
 
     /// The method with the stated settings in their normal form, which checks their keys and types.
@@ -152,10 +181,17 @@ extension LineUp.Entry {
         case .solver(let card):
             let lines = try SolverRequest(card.slug, settings: settings.assignments).resolved().lines
             return [card.slug] + lines.filter { settings[$0.key] != nil }.map { "\($0.key)=\($0.value)" }
+        case .predictor:
+            let known = try keys()
+            if let unknown = settings.keys.sorted().first(where: { !known.contains($0) }) {
+                throw BadInput("contestant '\(name.shown)' has no setting \(unknown.shown); allowed: \(known.joined(separator: ", "))")
+            }
+            return [LineUp.predictorName, settings[LineUp.embeddings] ?? "", "\(try searchSeconds())"]
         }
     }
 
     private static func method(named slug: String) throws -> Method {
+        if slug == LineUp.predictorName { return .predictor }
         if let solver = SolverCatalogue.solver(named: slug) { return .solver(solver.card) }
         if SystemCatalogue.system(named: slug) != nil { return .recipe(try RecipeCatalogue.recipe(named: slug)) }
         if slug == "last" || RunStore.resemblesID(slug) && !TaskName.isFile(slug) {
@@ -163,7 +199,7 @@ extension LineUp.Entry {
                 "'\(slug.shown)' is no recipe or solver; to compare two results, use "
                     + "'autodidact eval --model NEW --compare OLD --test FILE'; to start all contestants from one, name it with --model")
         }
-        let names = RecipeCatalogue.all.map { $0.card.slug } + SolverCatalogue.all.map { $0.card.slug }
+        let names = RecipeCatalogue.all.map { $0.card.slug } + SolverCatalogue.all.map { $0.card.slug } + [LineUp.predictorName]
         let meant = TaskName.isFile(slug) || TaskName.refusal(of: slug) == nil ? "--task " + slug : nearestName(to: slug, among: names)
         throw BadInput(
             "there is no recipe or solver '\(slug.shown)'; "
