@@ -34,9 +34,8 @@ package struct Predictor: Answering {
         init(name: String, codec: AnswerCodec, output: OutputSpace, members: [Entry], round: Int? = nil) {
             // A program that reads only earlier formats would ignore these parts, and answer differently.
             let isRecent = codec.isRecent || output.readsWholeTexts != nil
-            let hasNetwork = members.contains { $0.folder.hasPrefix(Member.networkPrefix) }
-            format =
-                hasNetwork ? 6 : codec.callsTools ? 5 : isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
+            let least = codec.callsTools ? 5 : isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
+            format = max(least, MemberFolder.format(of: members.map(\.folder)))
             self.name = name
             self.codec = codec
             self.output = output
@@ -46,7 +45,7 @@ package struct Predictor: Answering {
     }
 
     let card: Card
-    let members: [Member]
+    let members: [any Member]
     private let cores: Cores
     /// Predictions take whole cores, so they stay off the threads of Swift's tasks.
     private let queue = DispatchQueue(label: "autodidact.predictor")
@@ -81,7 +80,7 @@ package struct Predictor: Answering {
         return ContentHash.hexadecimal(of: parts.joined(separator: "\n"))
     }
 
-    init(_ card: Card, members: [Member], cores: Cores) {
+    init(_ card: Card, members: [any Member], cores: Cores) {
         self.card = card
         self.members = members
         self.cores = cores
@@ -173,8 +172,9 @@ extension Predictor {
         do {
             let data = try ModelFile.text(at: file)
             let format = try JSONDecoder().decode(Version.self, from: data).format
-            guard 1...6 ~= format else {
-                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to 6; use a newer release")
+            let newest = MemberFolder.types.reduce(1) { max($0, $1.format) }
+            guard 1...newest ~= format else {
+                throw JobError("\(file.path.shown) has format \(format), and this program reads 1 to \(newest); use a newer release")
             }
             card = try JSONDecoder().decode(Card.self, from: data)
         } catch is DecodingError {
@@ -192,7 +192,7 @@ extension Predictor {
             space.width == OutputSpace.outputNames(space.kind, names: card.codec.names).count,
             space.transitions.map({ $0.scores.count == space.width * space.width }) ?? true
         else { throw Self.damage(of: file) }
-        let members = try card.members.map { try Member(folder: folder.appending(path: $0.folder), input: $0.input, space: space) }
+        let members = try card.members.map { try MemberFolder.read(folder.appending(path: $0.folder), input: $0.input, space: space) }
         self.init(card, members: members, cores: cores)
     }
 

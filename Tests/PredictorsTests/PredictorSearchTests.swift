@@ -49,7 +49,7 @@ struct PredictorSearchTests {
         let examples = Self.examples(kind)
         let space = OutputSpace(kind, names: ["x", "y"], training: examples)
         let features = EncoderFeatures(checkpoint: try EncoderCheckpoint(folder: encoder), input: input)
-        func logits(of member: Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
+        func logits(of member: any Member) throws -> [[Float]] { try member.logits(of: examples, in: space, cores: Cores(1)).rows }
         let vectors = try features.values(of: examples.map(features.tokens), cores: Cores(1))
         let head = try LinearProbe([(examples, vectors)], width: features.width, space: space, cores: Cores(1)).head(
             isLate: { false }, validationLoss: { _ in 0 })
@@ -58,14 +58,16 @@ struct PredictorSearchTests {
             let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: Cores(count))
             let steps = try tuning.run(on: examples, key: SeedTree(root: 1)) { 1 }
             #expect(steps == 150)
-            return Member.encoder(tuning.encoder, tuning.head)
+            return EncoderWithHead(tuning.encoder, tuning.head)
         }
         let after = try logits(of: tuned[0])
-        #expect(try space.loss(of: after, for: examples) < 0.7 * space.loss(of: logits(of: .encoder(features, head)), for: examples))
+        #expect(try space.loss(of: after, for: examples) < 0.7 * space.loss(of: logits(of: EncoderWithHead(features, head)), for: examples))
         #expect(try logits(of: tuned[1]) == after)
-        try await inFolder { folder in
+        try await inFolder { parent in
+            let folder = parent.appending(path: tuned[0].folderName)
+            try FileManager.default.createDirectory(at: folder, withIntermediateDirectories: true)
             try tuned[0].save(to: folder, names: OutputSpace.outputNames(kind, names: ["x", "y"]))
-            #expect(try logits(of: Member(folder: folder, input: input, space: space)) == after)
+            #expect(try logits(of: MemberFolder.read(folder, input: input, space: space)) == after)
         }
     }
 
@@ -138,7 +140,7 @@ struct PredictorSearchTests {
                 try best?.save(to: folder)
             }
             let notes = try search.run(encoders: [])
-            #expect(notes == ["the cheap models mark whole words, so they widen 1 training span with an end inside a word (line \(count))"])
+            #expect(notes == ["the predictors mark whole words, so they widen 1 training span with an end inside a word (line \(count))"])
             let answers = try await Predictor(folder: folder, cores: Cores(1)).predictions(for: [entity + rest])
             #expect(answers.map(\.response) == [answer])
             let card = try Data(contentsOf: folder.appending(path: Predictor.Card.fileName))
