@@ -109,8 +109,9 @@ struct PreferredSpeedTests {
             let rival = contest.answers(of: right)
             let stays = bestValue == 1
             if name == "language model" {
-                let winner = try await contest.choose(against: rival, known: { _ in nil }, base: { _ in nil }, seconds: 600).winner
-                #expect((winner != nil) == stays)
+                let leader = Finalist(wrong, in: open)
+                let duel = try await Duel(rival, known: { _ in nil }, against: leader, seconds: 600, cache: EvaluationCache(), in: open)
+                #expect(try contest.loses(duel, as: leader) { _ in nil } == !stays)
             } else {
                 _ = try await contest.enter(earlier: right)
             }

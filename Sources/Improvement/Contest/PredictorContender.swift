@@ -205,7 +205,7 @@ final class PredictorContender: Contender {
     }
 
     /// Lets the continued result's predictor compete, and returns the seconds of its test.
-    private func enter(earlier predictor: Predictor?) async throws -> Double {
+    func enter(earlier predictor: Predictor?) async throws -> Double {
         guard let predictor else { return 0 }
         let answers = answers(of: predictor)
         let began = open.watch.seconds

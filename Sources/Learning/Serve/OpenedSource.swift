@@ -115,7 +115,7 @@ extension ServeRequest {
 
     /// Reads the weights of a local model; an endpoint is connected to later.
     fileprivate func backend(of model: ResolvedModel, environment: RunEnvironment, storeOption: String) throws -> OpenedSource.Backend {
-        let options = modelOptions(forRun: model.run != nil)
+        var options = modelOptions(forRun: model.run != nil)
         if let run = model.run {
             if options.adapter != nil || !adapters.isEmpty {
                 throw BadInput("--adapter needs the model that it belongs to, and '\(run.id)' is a run")
