@@ -35,8 +35,15 @@ public struct ImprovedModel: Sendable {
     /// The labels or the types of entity that it knows; empty for other jobs.
     public var labels: [String] { card.job.knownLabels }
 
-    /// The columns that its questions are made of; empty if its rows had a standard form, such as `prompt` or `messages`.
-    public var inputColumns: [String] { card.job.columns.prompt }
+    /// The columns that its questions are made of.
+    public var inputColumns: [String] { card.job.columns.prompt + (card.job.columns.impliedPrompt ?? []) }
+
+    /// Those of them without which a row is not a whole question; `input` is optional beside an instruction, as in Alpaca's rows.
+    private var requiredColumns: [String] {
+        let implied = card.job.columns.impliedPrompt ?? []
+        let optional = ["system", "system_prompt", "system_message", "history", "tools", "chat_template_kwargs"]
+        return card.job.columns.prompt + implied.filter { !optional.contains($0) && !($0 == "input" && implied.contains("instruction")) }
+    }
 
     /// The share of its sure answers that is certified to be right; nil if nothing was certified, so that no answer is sure.
     public var certifiedAccuracy: Double? { rule?.threshold == nil ? nil : rule?.accuracy }
@@ -58,11 +65,12 @@ public struct ImprovedModel: Sendable {
 
     /// Answers many texts, faster than one by one; the answer is nil for a text that is empty, or too long for a language model.
     public func answers(to texts: [String]) async throws -> [ModelAnswer?] {
-        guard inputColumns.count <= 1 else {
-            let message = "the model reads \(card.job.columns.promptInWords), so one text is not enough; give them to answer(row:)"
+        guard requiredColumns.count <= 1 else {
+            let message =
+                "the model reads \(JobColumns.listed(requiredColumns, separator: " and ")), so one text is not enough; give them to answer(row:)"
             throw ModelError(.invalidArgument, message, property: "text")
         }
-        return try await answers(toRows: texts.map { [inputColumns.first ?? "prompt": $0] })
+        return try await answers(toRows: texts.map { [card.job.columns.prompt.first ?? "prompt": $0] })
     }
 
     /// Answers many rows, faster than one by one; the answer is nil for a row that is empty, or too long for a language model.
@@ -95,7 +103,9 @@ public struct ImprovedModel: Sendable {
         }
         // An empty cell is no fault, but a misspelled name would pass for one.
         let filled = members.mapValues { _ in JSONNode.bool(true) }
-        for column in inputColumns where (JobColumns.value(of: column, in: members) ?? JobColumns.value(of: column, in: filled)) == nil {
+        // A single column of a standard form may have any of the usual names.
+        let checked = requiredColumns.count > 1 ? requiredColumns : card.job.columns.prompt
+        for column in checked where (JobColumns.value(of: column, in: members) ?? JobColumns.value(of: column, in: filled)) == nil {
             throw BadInput("the row lacks '\(column.shown)', which the model reads; add it, even if it is empty")
         }
         return try card.job.columnsOfNewRows.conversation(in: members, kind: card.job.kind)

@@ -29,7 +29,7 @@ extension ImprovementRequest {
                 request.by = .encoder
             }
         } else if let from, by == .encoder {
-            throw BadInput("--by encoder: no encoder or model on words answers for '\(from.shown)'; leave --by or --from out")
+            throw BadInput("--by predictor: no encoder or model on words answers for '\(from.shown)'; leave --by or --from out")
         }
         request = try request.resolvingStart(in: environment)
         if from == nil || request.fromWinner != nil {
@@ -67,7 +67,7 @@ extension ImprovementRequest {
         guard let option = languageModelOption else { return }
         let remedy = option == "--model" ? "name the encoder with --embeddings" : "leave it out"
         let other = fromWinner == nil ? "leave --by out" : "start afresh without --from"
-        throw BadInput("\(option) is for a language model, and --by encoder trains none; \(remedy), or \(other)")
+        throw BadInput("\(option) is for a language model, and --by predictor trains none; \(remedy), or \(other)")
     }
 
     /// The command that trains only predictors on the same rows.
@@ -77,7 +77,7 @@ extension ImprovementRequest {
             "--answers": answersPath, "--embeddings": embeddings, "--sure": sure.map { "\($0)" }, "--job": job.map { "\($0)" },
             "--prefer": prefer?.rawValue, "--time": seconds < Self.defaultSeconds ? "\(Int(seconds.rounded(.up)))s" : nil,
         ]
-        return "autodidact improve \(file.shellWord) --by encoder" + options.map { CommandPlaces.option($0.key, $0.value) }.joined()
+        return "autodidact improve \(file.shellWord) --by predictor" + options.map { CommandPlaces.option($0.key, $0.value) }.joined()
     }
 
     /// Chooses the encoders for a job, and downloads them while the clock is stopped; none if no predictor competes.

@@ -16,8 +16,11 @@ public enum ImprovementMeans: String, Sendable, Hashable, Codable, CaseIterable 
     case notes
     /// First its system message, by notes, and then its weights.
     case notesAndWeights = "notes,weights"
-    /// No language model: a sentence encoder with a task head, or a linear model on words.
+    /// The same as `predictor`, under the name that records store.
     case encoder
+
+    /// No language model: a sentence encoder with a task head, a model on words, or a blend of those.
+    public static let predictor = ImprovementMeans.encoder
 }
 
 /// The quality by which an improvement chooses the model that answers.
@@ -42,7 +45,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var file: String
     /// The time limit, from the start to the report; a model's download is not counted.
     public var seconds: Double
-    /// The model, named as for a run; nil chooses one by the job, the time and the cores, and lets cheaper models compete with it.
+    /// The model, named as for a run; nil chooses one by the job, the time and the cores, and lets predictors compete with it.
     public var model: String?
     /// The result to continue, in place of `model`: a run, an improvement, `last`, or the folder of an exported model.
     ///
@@ -77,7 +80,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
 
     /// The part of the model that is improved; nil for notes if the model is behind an API, else weights.
     ///
-    /// Cheaper models compete with the language model only if this and `model` are nil.
+    /// Predictors compete with the language model only if this and `model` are nil.
     public var by: ImprovementMeans?
     /// The most calls of an improvement by notes; nil for no limit, or `defaultCalls` at an endpoint if `tokens` is nil too.
     ///
@@ -97,7 +100,7 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
     public var answers: String?
     /// The sentence encoder that chooses the rows to ask about and labels the others, or `words`; nil for all-MiniLM-L6-v2.
     ///
-    /// With this, `ask` or `answers`, the first stage is `aspl`. If cheaper models compete, it is their encoder too.
+    /// With this, `ask` or `answers`, the first stage is `aspl`. If predictors compete, it is their encoder too.
     public var embeddings: String?
     /// The share of the sure answers that must be right, such as 0.97, for which a threshold is certified; nil for none.
     public var sure: Double?

@@ -237,7 +237,7 @@ extension CommandLineTests {
                 let evaluated = try await Program.run(evaluate + ["--maximum-tokens", "60"] + Self.task + Self.models, in: place.folder)
                 let result = try #require(try json(evaluated.output) as? [String: Any], "\(evaluated)")
                 #expect(result["n"] as? Int == held && result["task"] as? String == "sums.jsonl")
-                #expect(evaluated.errors.contains("note: 'sums.jsonl' has only \(held) held-out problems, not 400; --test FILE"))
+                #expect(evaluated.errors.contains("note: 'sums.jsonl' has only \(held) held-out rows, not 400; --test FILE"))
                 #expect((plan["settings"] as? [[String: Any]])?.contains { $0["key"] as? String == "levels" } == false)
                 let listing = try String(contentsOf: place.folder.appendingPathComponent("said.jsonl"), encoding: .utf8)
                 let said = try listing.split(separator: "\n").map { try #require(try json(String($0)) as? [String: Any]) }

@@ -35,7 +35,7 @@ struct ImprovedModelTests {
     }
 
     private static func onWords(_ request: inout ImprovementRequest) {
-        request.by = .encoder
+        request.by = .predictor
         request.embeddings = "words"
     }
 
@@ -175,10 +175,14 @@ struct ImprovedModelTests {
         let found = [
             try await error(tickets, seconds: 0), try await error(tickets) { $0.sure = 2 },
             try await error(tickets) { $0.instruction = "Sort them." }, try await error(tickets) { $0.fields = RowFields(answer: "topic") },
+            try await error(tickets) { $0.teacher = "seedling" }, try await error(tickets) { $0.model = "openai+http://127.0.0.1:1/v1#m" },
             try await error(["a text"]),
         ]
-        #expect(found.map(\.code) == [.invalidArgument, .invalidArgument, .invalidArgument, .invalidRows, .invalidRows], "\(found)")
-        #expect(found.map(\.property) == ["seconds", "sure", "instruction", "fields.answer", "rows"], "\(found)")
+        #expect(
+            found.map(\.code) == [
+                .invalidArgument, .invalidArgument, .invalidArgument, .invalidRows, .invalidArgument, .invalidArgument, .invalidRows,
+            ], "\(found)")
+        #expect(found.map(\.property) == ["seconds", "sure", "instruction", "fields.answer", "teacher", "model", "rows"], "\(found)")
         #expect(found.last?.row == 0)
         #expect(try await error([Ticket]()).code == .invalidRows)
         #expect(try await error(Array(tickets.prefix(3))).code == .invalidRows)
@@ -188,7 +192,7 @@ struct ImprovedModelTests {
         "a message gets the words of a program, and keeps quoted text",
         arguments: [
             ("/t/r:17: no answer; name it with --answer-field", "rows[16]: no answer; name it with `fields.answer`"),
-            ("give it at least --time 4m, or add --by encoder", "give it at least `seconds: 240`, or add `by` encoder"),
+            ("give it at least --time 4m, or add --by predictor", "give it at least `seconds: 240`, or add `by` predictor"),
             ("the model's label '--time' of /t/r needs --maximum-tokens", "the model's label '--time' of rows needs `maximumTokens`"),
             ("finish it with 'autodidact improve --resume 1'", "finish it with 'autodidact improve --resume 1'"),
         ])
@@ -209,6 +213,16 @@ struct ImprovedModelTests {
         ]
         #expect(found.map { $0?.code } == [.invalidArgument, .invalidRows, .unanswerable, .unanswerable, .invalidModel])
         #expect(found[1]?.row == 1)
+    }
+
+    @Test("a question alone is refused by a model whose rows had a context too")
+    func impliedColumns() async throws {
+        let rows = tickets.map { ["context": $0.text, "question": "Which kind?", "answer": $0.label] }
+        let model = try await ImprovedModel.train(on: rows, seconds: 600, environment: environment, configure: Self.onWords)
+        #expect(Set(model.inputColumns) == ["context", "question"])
+        #expect(try await model.answer(row: ["context": "paid twice", "question": "Which kind?"]).response == "px")
+        await #expect(throws: ModelError.self) { try await model.answer("Which kind?") }
+        await #expect(throws: ModelError.self) { try await model.answer(row: ["contxt": "paid twice", "question": "Which kind?"]) }
     }
 
     @Test("the language model of an improvement that a predictor has won is opened with a note")

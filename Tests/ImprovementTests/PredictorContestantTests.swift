@@ -12,7 +12,7 @@ import Testing
 
 @Suite("A predictor in a comparison")
 struct PredictorContestantTests {
-    private static let words = "encoder:embeddings=words"
+    private static let words = "predictor:embeddings=words"
     private let scratch: Scratch
 
     init() throws { scratch = try Scratch() }
@@ -44,7 +44,7 @@ struct PredictorContestantTests {
         #expect(first.kind == .recipe)
         #expect(first.predictor == "linear model on words")
         #expect(first.tokensPerAnswer == 0)
-        #expect(first.command?.contains("--by encoder --embeddings words --time 360s") == true)
+        #expect(first.command?.contains("--by predictor --embeddings words --time 360s") == true)
         #expect(result.command.contains("predictor.seconds=360"))
         #expect(result.caveats.contains { $0.contains("uses no tokens") })
         #expect(!result.caveats.contains { $0.contains("The tokens differ") })
@@ -75,10 +75,10 @@ struct PredictorContestantTests {
 
     @Test("gets an equal share of the time unless it states its seconds, and leaves the rest to the others")
     func time() throws {
-        var request = try request(["sft", "encoder"])
+        var request = try request(["sft", "predictor"])
         (request.tokens, request.seconds) = (nil, 600)
         #expect(try LineUp(request).entries[1].searchSeconds() == 180)
-        request.contestants = ["sft", "encoder:seconds=7"]
+        request.contestants = ["sft", "predictor:seconds=7"]
         #expect(try LineUp(request).entries[1].searchSeconds() == 7)
         #expect(try LineUp(request).chosenSettings.isEmpty)
 
@@ -93,12 +93,12 @@ struct PredictorContestantTests {
     @Test(
         "is refused before the work",
         arguments: [
-            (["sft", "encoder"], "arithmetic", "leave 'encoder' out"), (["sft", "encodr"], nil, "did you mean 'encoder'"),
-            (["encoder", "encoder:embeddings=words"], nil, "a recipe or a solver beside"),
-            (["sft", "encoder", "encoder"], nil, "the same contestant"),
-            (["sft", "encoder:steps=5"], nil, "allowed: predictor.embeddings"),
-            (["sft", "encoder:seconds=nan"], nil, "allowed: a number"),
-            (["sft", "encoder:embeddings=/no/such/encoder"], nil, "predictor.embeddings: there is no folder"),
+            (["sft", "predictor"], "arithmetic", "leave 'predictor' out"), (["sft", "predictr"], nil, "did you mean 'predictor'"),
+            (["predictor", "predictor:embeddings=words"], nil, "a recipe or a solver beside"),
+            (["sft", "predictor", "predictor"], nil, "the same contestant"),
+            (["sft", "predictor:steps=5"], nil, "allowed: predictor.embeddings"),
+            (["sft", "predictor:seconds=nan"], nil, "allowed: a number"),
+            (["sft", "predictor:embeddings=/no/such/encoder"], nil, "predictor.embeddings: there is no folder"),
         ] as [([String], String?, String)])
     func refusals(contestants: [String], task: String?, remedy: String) async throws {
         var request = try request(contestants)
@@ -110,10 +110,10 @@ struct PredictorContestantTests {
 
     @Test("is refused for rows that need a language model")
     func texts() async throws {
-        var request = try request(["sft", "encoder"])
+        var request = try request(["sft", "predictor"])
         request.task = TaskRequest(try scratch.write("texts.csv", ["text,reply"] + (0..<100).map { "\($0) + 1,aaaa aaaa \($0)" }))
         request.kind = .text
         let message = await refusal { _ = try await run(request) }
-        #expect(message.contains("leave 'encoder' out"), "\(message)")
+        #expect(message.contains("leave 'predictor' out"), "\(message)")
     }
 }

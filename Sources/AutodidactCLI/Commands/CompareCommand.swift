@@ -15,13 +15,13 @@ struct CompareCommand: AsyncParsableCommand {
             pair, with Holm's correction. A file is read as improve reads it, unless --verifier or another option of eval says how. \
             If it is interrupted, the same command continues.
 
-            The contestant 'encoder' searches for a predictor as 'improve --by encoder' does. It uses no tokens, so it gets an equal \
+            The contestant 'predictor' searches for a predictor as 'improve --by predictor' does. It uses no tokens, so it gets an equal \
             share of the time instead. Its settings are embeddings and seconds.
             """)
 
     @Argument(
         help: ArgumentHelp(
-            "Two or more of 'autodidact recipes', 'autodidact solvers' and encoder, each as NAME or NAME:key=value,…",
+            "Two or more of 'autodidact recipes', 'autodidact solvers' and predictor, each as NAME or NAME:key=value,…",
             valueName: "contestant"))
     var contestants: [String] = []
 
@@ -38,7 +38,7 @@ struct CompareCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
-            "The tokens of each contestant, in place of --time; the result is then repeatable, except for encoder's.", valueName: "n"),
+            "The tokens of each contestant, in place of --time; the result is then repeatable, except for a predictor's.", valueName: "n"),
         transform: WholeNumber.reader(CompareRequest.tokenRange))
     var tokens: Int?
 

@@ -5,8 +5,8 @@ import Improvement
 struct NotingOptions: ParsableArguments {
     @Option(
         help: ArgumentHelp(
-            "The part to improve: weights, notes, or notes,weights; or encoder, which trains no language model. "
-                + "(default: notes behind an API, else weights; without --model, encoders compete)", valueName: "part"),
+            "The part to improve: weights, notes, or notes,weights; or predictor (also called encoder), which trains no language model. "
+                + "(default: notes behind an API, else weights; without --model, predictors compete)", valueName: "part"),
         transform: Self.means)
     var by: ImprovementMeans?
 
@@ -34,8 +34,9 @@ struct NotingOptions: ParsableArguments {
     var notes: String?
 
     private static func means(_ text: String) throws -> ImprovementMeans {
-        guard let means = ImprovementMeans(rawValue: text.lowercased().filter { !$0.isWhitespace }) else {
-            throw ValidationError("write encoder, weights, notes, or notes,weights")
+        let name = text.lowercased().filter { !$0.isWhitespace }
+        guard let means = name == "predictor" ? .predictor : ImprovementMeans(rawValue: name) else {
+            throw ValidationError("write predictor, weights, notes, or notes,weights")
         }
         return means
     }

@@ -56,6 +56,8 @@ public struct CheckRequest: Sendable, Hashable, Codable {
             problems == nil ? nil : try AnswerFile.open(for: "check \(path)", by: names, isResumed: resumes, notify: environment.notify)
         try await environment.fetchJudge(of: task.verifier)
         let held = HeldNotes()
+        // After an error, the notes may explain it.
+        defer { for note in held.release() { environment.notify("note: " + note) } }
         return try await environment.interruptible(notice: "stopping") {
             try await ProgramHost.with(isUnconfined ? .none : .sandbox, in: held.holding(environment)) { programs in
                 let reading = try reading(for: resolved?.result)

@@ -330,6 +330,7 @@ public struct EvalRequest: Sendable, Hashable, Codable {
         let place = levels.isEmpty ? "" : " on these levels"
         let remedy = task.file != nil && self.task.test == nil ? "; --test FILE measures all rows of a file" : ""
         environment.notify(
-            "note: '\(task.family.card.slug)' has only \(counted(count, "held-out problem"))\(place), not \(problems)\(remedy)")
+            "note: '\(task.family.card.slug)' has only \(counted(count, task.file == nil ? "held-out problem" : "held-out row"))\(place), not \(problems)\(remedy)"
+        )
     }
 }

@@ -168,7 +168,7 @@ package struct Winner: Sendable {
     static func refusal(of subject: String) -> BadInput {
         BadInput(
             "\(subject) has a predictor and no language model, which this command or one of its options needs; "
-                + "name another model, or improve again without --by encoder (--weights 8bit needs one; 8bit-encoders does not)")
+                + "name another model, or improve again without --by predictor (--weights 8bit needs one; 8bit-encoders does not)")
     }
 
     /// The error of `--weights 8bit-encoders` if no predictor answers.

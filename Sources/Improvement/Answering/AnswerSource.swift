@@ -19,20 +19,28 @@ struct AnswerSource {
     /// Nil if it has learned no file.
     let card: JobCard?
     let options: ResolvedModel.Options
+    let uses8BitEncoders: Bool
+    /// Whether a run that no test has calibrated is calibrated when it is opened, which answers up to 200 held-out rows.
+    var calibrates = true
     /// The run of a language model; nil for other models.
     let run: RunOverview?
 
     /// Resolves a name, downloads its model if necessary, and refuses one that gives no single responses.
-    init(named name: String, for options: ResolvedModel.Options = ResolvedModel.Options(), environment: RunEnvironment) async throws {
+    init(
+        named name: String, for options: ResolvedModel.Options = ResolvedModel.Options(), uses8BitEncoders: Bool = false,
+        environment: RunEnvironment
+    ) async throws {
         let named = try NamedModel(name, for: options, prefersRuns: true, in: environment)
         self.name = name
         self.options = options
+        self.uses8BitEncoders = uses8BitEncoders
         card = named.card
         run = named.result?.run
         if let winner = named.winner {
             model = .predictor(winner)
             return
         }
+        if uses8BitEncoders { throw Winner.refusalOf8BitEncoders }
         let resolved = try await environment.resolve(name, prefersRuns: true)
         model = .languageModel(resolved)
         guard let run else {

@@ -33,14 +33,14 @@ struct Answerer {
     static let calibrationProblems = 200
 
     init(
-        _ source: AnswerSource, solver: ResolvedSolver? = nil, scoresLabels: Bool = false, uses8BitEncoders: Bool = false, host: ProgramHost
+        _ source: AnswerSource, solver: ResolvedSolver? = nil, scoresLabels: Bool = false, host: ProgramHost
     ) async throws {
         let environment = host.environment
         let certified: SureRule?
         let isAsTested: Bool
         switch source.model {
         case .predictor(let winner):
-            let predictor = try winner.opened(in8Bits: uses8BitEncoders, environment: environment)
+            let predictor = try winner.opened(in8Bits: source.uses8BitEncoders, environment: environment)
             (model, name, weights) = (predictor, predictor.name, predictor.identity)
             (runID, improvement) = (winner.runID ?? "", winner.improvement)
             arithmetic = predictor.roundedArithmetic
@@ -112,8 +112,9 @@ struct Answerer {
         var lostFile: String?
         // A solver may need the task, so a lost file is an error then.
         if case .stored(_, let store)? = model.result, solver == nil { lostFile = try source.lostTaskFile(in: store) }
+        let needsTask = source.card?.isTested != true && source.calibrates || solver != nil
         let opened: OpenedSolver?
-        if case .stored(let run, let store)? = model.result, lostFile == nil, source.card?.isTested != true || solver != nil {
+        if case .stored(let run, let store)? = model.result, lostFile == nil, needsTask {
             let task = try await Self.task(of: run.manifest, in: store, host: host)
             let levels = try ResolvedSettings(of: run.manifest).run.levels
             opened = try await solver?.opened(by: policy, on: task, levels: levels, of: run.id, host: host) { store }
@@ -146,7 +147,8 @@ struct Answerer {
                     + "a line break, these need one too")
         } else if text.calibration == nil {
             let lack =
-                model.run == nil ? "these answers have not been calibrated" : "this run's task has no right answers to calibrate it on"
+                model.run == nil || !source.calibrates
+                ? "these answers have not been calibrated" : "this run's task has no right answers to calibrate it on"
             notify("note: confidence stays empty, because \(isAtEndpoint ? "an endpoint's greedy responses have no logprobs" : lack)")
         }
         return (text, opened?.identity)

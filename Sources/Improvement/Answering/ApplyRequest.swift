@@ -109,8 +109,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public func run(environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
         let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
         _ = try solver?.resolved()
-        let source = try await AnswerSource(named: run, for: try modelOptions(), environment: environment)
-        if uses8BitEncoders && source.languageModel != nil { throw Winner.refusalOf8BitEncoders }
+        let source = try await AnswerSource(
+            named: run, for: try modelOptions(), uses8BitEncoders: uses8BitEncoders, environment: environment)
         let resolved = try attempts.solver(besides: solver, for: source.run?.manifest, notify: environment.notify)?.resolved()
         for caveat in source.run?.caveats ?? [] { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(
@@ -118,7 +118,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         try environment.checkKeys(for: source.languageModel.map { [$0.base] } ?? [])
         return try await ProgramHost.with(source.confinement, in: environment) { host in
             let answerer = try await Answerer(
-                source, solver: resolved, scoresLabels: addsProbabilities, uses8BitEncoders: uses8BitEncoders, host: host)
+                source, solver: resolved, scoresLabels: addsProbabilities, host: host)
             let key = ([survey.contentHash, answerer.weights, promptField ?? ""] + answerer.conditions).joined(separator: " ")
             if let model = source.languageModel {
                 let name = source.run?.manifest.model ?? model.exactName

@@ -16,7 +16,7 @@ import Texts
 /// print(result.headline, result.plot)
 /// ```
 public struct CompareRequest: Sendable, Hashable, Codable {
-    /// The recipes, the solvers and `encoder` (the search for a predictor), each as `NAME` or `NAME:key=value,…`.
+    /// The recipes, the solvers and `predictor` (the search for one), each as `NAME` or `NAME:key=value,…`.
     public var contestants: [String]
     /// The task; a file is read as in `improve`, unless a verifier, a rubric, a harness, or a field of choices, level or setup is named.
     public var task: TaskRequest

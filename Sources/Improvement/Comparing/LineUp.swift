@@ -31,7 +31,7 @@ struct LineUp {
     static let recipePrefix = RecipeSizing.prefix
     /// The keys of a predictor: its encoder, as `improve --embeddings` names it, and the time of its search.
     static let embeddings = predictorPrefix + "embeddings", seconds = predictorPrefix + "seconds"
-    fileprivate static let predictorPrefix = "predictor.", predictorName = "encoder"
+    fileprivate static let predictorPrefix = "predictor.", predictorName = "predictor"
 
     /// - Throws: `BadInput` or `SettingsError` for unknown names and keys, for fewer than two contestants, and for equal ones.
     init(_ request: CompareRequest) throws {
@@ -54,7 +54,8 @@ struct LineUp {
             throw BadInput("name at least two recipes or solvers, as in 'autodidact compare sft grpo --task rows.csv'")
         }
         guard predictors < entries.count else {
-            throw BadInput("name a recipe or a solver beside 'encoder'; 'autodidact improve FILE --by encoder' compares only predictors")
+            throw BadInput(
+                "name a recipe or a solver beside 'predictor'; 'autodidact improve FILE --by predictor' compares only predictors")
         }
         if entries.contains(where: { $0.isPredictor && $0.settings[Self.seconds] == nil }) {
             let limit = request.timeLimit ?? ImprovementRequest.defaultSeconds

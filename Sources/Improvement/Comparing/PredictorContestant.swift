@@ -5,7 +5,7 @@ import Reports
 import TaskLibrary
 import Texts
 
-/// The search of `improve --by encoder`, which gets seconds in place of tokens; its best predictor answers the test rows.
+/// The search of `improve --by predictor`, which gets seconds in place of tokens; its best predictor answers the test rows.
 struct PredictorContestant: Contestant {
     let name: String
     let pilotSequences = 0.0
@@ -26,7 +26,7 @@ struct PredictorContestant: Contestant {
             throw BadInput(error.description.replacing("--embeddings", with: LineUp.embeddings))
         }
         if encoders.isEmpty && codec.kind == .passage {
-            throw BadInput("answers in a passage need a sentence encoder; name one as encoder:embeddings=MODEL, or leave 'encoder' out")
+            throw BadInput("answers in a passage need a sentence encoder; name one as predictor:embeddings=MODEL, or leave 'predictor' out")
         }
         (name, self.entry, self.arena, self.job, self.codec) = (entry.name, entry, arena, job, codec)
         seconds = try entry.searchSeconds()
@@ -37,11 +37,11 @@ struct PredictorContestant: Contestant {
     static func job(of task: OpenedTask) throws -> (job: Job, codec: AnswerCodec) {
         if let job = task.prepared?.job, let codec = job.header.codec { return (job, codec) }
         if let read = task.prepared, let reason = AnswerCodec.objection(to: read.job, place: read.files.place(of:)) {
-            throw BadInput("\(reason); correct or remove those rows, or leave 'encoder' out")
+            throw BadInput("\(reason); correct or remove those rows, or leave 'predictor' out")
         }
         throw BadInput(
-            "'encoder' learns a file of labels, label sets, scores, entities or answers in a passage, read as improve reads it and "
-                + "judged without --verifier; leave 'encoder' out, or name the --kind of such a file")
+            "'predictor' learns a file of labels, label sets, scores, entities or answers in a passage, read as improve reads it and "
+                + "judged without --verifier; leave 'predictor' out, or name the --kind of such a file")
     }
 
     /// Measures nothing, since its time is given.

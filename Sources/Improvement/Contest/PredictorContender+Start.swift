@@ -16,10 +16,10 @@ extension PredictorContender {
         for line in prepared.introduction { environment.notify(line) }
         guard let codec = prepared.job.header.codec else {
             if let reason = AnswerCodec.objection(to: prepared.job, place: prepared.files.place(of:)) {
-                throw BadInput("--by encoder: \(reason); correct or remove those rows, or leave --by out")
+                throw BadInput("--by predictor: \(reason); correct or remove those rows, or leave --by out")
             }
             throw BadInput(
-                "--by encoder is for labels, label sets, scores, entities and answers in a passage, judged without --verifier, and the "
+                "--by predictor is for labels, label sets, scores, entities and answers in a passage, judged without --verifier, and the "
                     + "rows of \(prepared.files.rows) need a language model; leave --by out, or name their --kind")
         }
         if request.fromWinner != nil, let reason = Self.objection(toContinuing: prepared.job) {

@@ -123,7 +123,7 @@ final class PredictorContender: Contender {
                 } else {
                     // The model on words takes about a second, and often beats a language model that has so little time.
                     encoders = []
-                    open.note("the language model needs all the time, so no encoder was tried; give it more --time, or add --by encoder")
+                    open.note("the language model needs all the time, so no encoder was tried; give it more --time, or add --by predictor")
                 }
                 for note in try search.run(encoders: encoders) { open.note(note) }
             }

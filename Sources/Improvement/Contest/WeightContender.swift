@@ -66,7 +66,7 @@ final class WeightContender: Contender {
         if isContested && request.embeddings != nil {
             named = try await request.fetchEncoders(for: prepared.job, environment: environment, pausing: &watch)
         }
-        let cheaper = isContested && request.languageModelOption == nil ? "add --by encoder" : "take a smaller --model"
+        let cheaper = isContested && request.languageModelOption == nil ? "add --by predictor" : "take a smaller --model"
         let mayChange = request.triesReasoningModel(on: prepared.job, cores: environment.cores.count)
         let name = try await request.fetchModels(environment: environment, mayChange: mayChange, pausing: &watch)
         try await asking?.label(&prepared, pausing: &watch)

@@ -1,6 +1,7 @@
 import Autodidact
 public import Composition
 import Foundation
+import Predictors
 public import Reports
 public import RunStore
 import Texts
@@ -16,28 +17,33 @@ extension ImprovedModel {
     /// - Parameter name: An id, a prefix of one, or `last`.
     public init(named name: String, in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws {
         self = try await ModelError.catching(as: .invalidModel, property: "name") {
-            try await Self.open(name, in: store, environment: environment.with(store), keeping: nil)
+            try await Self.open(name, in: store, environment: environment.with(store), rows: nil)
         }
     }
 
     /// The final test of its improvement, with scores, intervals and baselines; nil if it is untested, or was opened from an export.
     public var result: ImprovementResult? { (origin as? StoredModel)?.result }
 
-    /// - Parameter scratch: The temporary folder that holds the store; nil if the store is the user's.
-    static func open(_ name: String, in store: RunStore, environment: RunEnvironment, keeping scratch: ScratchFolder?) async throws
-        -> ImprovedModel
-    {
-        var origin = StoredModel(store: store, environment: environment, scratch: scratch)
+    /// - Parameter rows: The rows from memory on which it has just been trained; nil for a model that is opened by its name.
+    static func open(_ name: String, in store: RunStore, environment: RunEnvironment, rows: MemoryRows?) async throws -> ImprovedModel {
+        var origin = StoredModel(store: store, environment: environment)
         switch try store.entry(named: name) {
         case .run(let run): origin.id = run.id
         case .improvement(let improvement, _): (origin.id, origin.result) = (improvement.id, improvement.result)
         }
-        let source = try await AnswerSource(named: origin.id, environment: environment)
+        var source = try await AnswerSource(named: origin.id, environment: environment)
+        if let rows {
+            origin.result = origin.result.map(rows.reworded)
+            if store.folder.path.hasPrefix(rows.folder.url.path) { origin.scratch = rows.folder }
+            // A training that was stopped must end soon.
+            source.calibrates = false
+        }
         guard let card = source.card else { throw BadInput("run \(origin.id) has learned a built-in task; open it with ModelRequest") }
         if source.languageModel?.base.url != nil {
             throw BadInput("the model of \(origin.id) is remote; answer with ApplyRequest, or serve it")
         }
         let answerer = try await ProgramHost.with(source.confinement, in: environment) { try await Answerer(source, host: $0) }
+        if origin.result == nil && source.languageModel == nil { origin.untestedPredictor = answerer.weights }
         if let warning = answerer.columns.sure?.warning { environment.notify(warning) }
         return ImprovedModel(answerer.model, named: answerer.name, card: card, rule: answerer.columns.sure, origin: origin)
     }
@@ -50,30 +56,19 @@ private struct StoredModel: ModelOrigin {
     let store: RunStore
     let environment: RunEnvironment
     /// Keeps a temporary store until the model is released.
-    let scratch: ScratchFolder?
+    var scratch: ScratchFolder?
+    /// The identity of the predictor if its improvement was not finished, so that a resumption may replace it.
+    var untestedPredictor: String?
 
     func export(to folder: URL) async throws {
+        if let untestedPredictor, try store.winner(named: id)?.predictor(cores: environment.cores).identity != untestedPredictor {
+            throw ModelError(.invalidModel, "improvement \(id) was resumed, and has replaced this model; open it again by that name")
+        }
         var request = ExportRequest(run: id)
         request.model = folder.path
         do { _ = try await request.run(in: store, environment: environment) } catch let error as BadInput {
-            throw ModelError(.invalidArgument, error.description.replacing("--model: ", with: ""), property: "folder")
-        }
-    }
-}
-
-/// A temporary folder that only its owner can read, and that is removed when this object is released.
-final class ScratchFolder: Sendable {
-    let url = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-\(UUID().uuidString)")
-    private let notify: @Sendable (String) -> Void
-
-    init(notify: @escaping @Sendable (String) -> Void) throws {
-        self.notify = notify
-        try FileManager.default.createDirectory(at: url, withIntermediateDirectories: true, attributes: [.posixPermissions: 0o700])
-    }
-
-    deinit {
-        do { try FileManager.default.removeItem(at: url) } catch {
-            notify("warning: the temporary folder \(url.path) could not be removed: \(errorMessage(for: error))")
+            guard error.description.hasPrefix("--model: ") else { throw ModelError(.invalidModel, error.description) }
+            throw ModelError(.invalidArgument, String(error.description.trimmingPrefix("--model: ")), property: "folder")
         }
     }
 }

@@ -114,6 +114,7 @@ extension ImprovedModel {
             async throws -> ImprovedModel
         {
             let store = try given ?? RunStore(folder: file.folder.url.appendingPathComponent("store"))
+            try request.checkGivesImprovedModel(in: environment.with(store))
             var id: String?
             var best: String
             do {
@@ -127,44 +128,37 @@ extension ImprovedModel {
             }
             // A task of its own is not cancelled with this one.
             return try await Task { [best] in
-                try await open(best, in: store, environment: environment.with(store), keeping: given == nil ? file.folder : nil)
+                try await open(best, in: store, environment: environment.with(store), rows: file)
             }.value
         }
 
-        /// The name of the best model of a stopped improvement: its predictor, or else its last kept stage; nil if it has neither.
+        /// The name of the best model of a stopped improvement; nil if it has neither a predictor nor a kept stage.
         private static func bestSoFar(of id: String, in store: RunStore) throws -> String? {
-            if try store.winner(named: id) != nil { return id }
-            return try ImprovementFolder(named: id, in: store).record().stages.last(where: \.summary.isPromoted)?.summary.runID
+            let record = try ImprovementFolder(named: id, in: store).record()
+            let stage = record.stages.last(where: \.summary.isPromoted)?.summary
+            guard try store.winner(named: id) != nil else { return stage?.runID }
+            guard let stage, let predicted = record.contest?.savedValue else { return id }
+            // A gate may have read few rows, so the stage must lead by two of their largest possible standard errors.
+            let lead = (stage.measured?.after ?? stage.after) - predicted
+            return lead > 1 / Double(stage.n).squareRoot() ? stage.runID : id
         }
     }
 }
 
-/// Rows from memory as a temporary file of JSON lines, so that they are read exactly as a user's file is.
-private struct MemoryRows: Sendable {
-    let folder: ScratchFolder
-
-    var path: String { folder.url.appendingPathComponent("rows.jsonl").path }
-
-    init(_ rows: some Sequence<some Encodable>, notify: @escaping @Sendable (String) -> Void) throws(ModelError) {
-        let encoder = JSONEncoder()
-        encoder.outputFormatting = [.sortedKeys, .withoutEscapingSlashes]
-        var lines = Data()
-        for (index, row) in rows.enumerated() {
-            let line: Data
-            do { line = try encoder.encode(row) } catch {
-                throw ModelError(
-                    .invalidRows, "rows[\(index)] cannot be encoded: \(errorMessage(for: error))", property: "rows", row: index)
-            }
-            guard line.first == UInt8(ascii: "{") else {
-                throw ModelError(.invalidRows, "rows[\(index)] has no columns; give a struct or a dictionary", property: "rows", row: index)
-            }
-            lines += line + [UInt8(ascii: "\n")]
-        }
-        do {
-            folder = try ScratchFolder(notify: notify)
-            try lines.write(to: URL(fileURLWithPath: path))
-        } catch {
-            throw ModelError(.failed, "the rows cannot be written to a temporary folder: \(errorMessage(for: error))")
-        }
+extension ImprovementRequest {
+    /// Refuses options whose result an `ImprovedModel` cannot hold, or whose paid answers would be lost with the temporary rows.
+    fileprivate func checkGivesImprovedModel(in environment: RunEnvironment) throws {
+        let continuesPredictor = try from.flatMap { try environment.winner(named: $0, prefersRuns: true) } != nil
+        let continued = try continuesPredictor ? nil : from.flatMap { try environment.result(named: $0, prefersRuns: true) }?.run?.manifest
+        let objections: [(applies: Bool, flag: String, reason: String)] = [
+            (ModelName.isRemote(model ?? ""), "--model", "an ImprovedModel runs on this machine"),
+            (ModelName.isRemote(continued?.exactModel ?? ""), "--from", "an ImprovedModel runs on this machine"),
+            (by == .notes || continued?.hasNotes == true, by == nil ? "--from" : "--by", "notes cannot be exported as a model"),
+            (harness != nil, "--agent", "an ImprovedModel gives single responses, and plays no episodes"),
+            (teacher != nil, "--teacher", "its answers are kept beside a file"),
+            (ask != nil && answers == nil, "--ask", "without --answers, the labels are kept beside a file"),
+        ]
+        guard let objection = objections.first(where: \.applies) else { return }
+        throw BadInput("\(objection.flag): \(objection.reason); write the rows to a file, and run an ImprovementRequest on that")
     }
 }

@@ -126,7 +126,7 @@ extension ImprovementResult {
     private var remedy: String {
         if winner != nil { return "Give it more time or more rows" }
         let own = budget == nil ? "Give the model more time or take a larger one" : "Take a larger model or --teacher"
-        return own + (encoderCommand == nil ? "" : "; or use --by encoder, which keeps the best predictor")
+        return own + (encoderCommand == nil ? "" : "; or use --by predictor, which keeps the best predictor")
     }
 }
 

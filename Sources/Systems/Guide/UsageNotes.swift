@@ -69,7 +69,7 @@ package enum UsageNotes {
         highest product of its own doubt and that of the rows that have it among their ten nearest, which keeps outliers out.
 
         In `improve`, at least a quarter of each batch has your labels. The rest has the classifier's, weighted by confidence: the \
-        easiest of each label first, and finally nine tenths. `--by encoder` leaves this stage out.
+        easiest of each label first, and finally nine tenths. `--by predictor` leaves this stage out.
 
         `run aspl` takes any task of one turn. It hides the answers, and counts those that it asks for as `labels/asked`; with only \
         results or tests, the verifier picks among the guesses. With `--answers FILE` it asks you, without `/new`, until generation g \

@@ -88,7 +88,7 @@ extension CommandLineTests {
                 "autodidact eval --model NEW --compare OLD --test FILE",
                 .words(["eval", "--model", "last", "--compare", "seedling", "--test", "signs.csv"])
             ),
-            ("autodidact improve 1 --by encoder", .words(["improve", "signs.csv", "--by", "encoder", "--embeddings", "words"])),
+            ("autodidact improve 1 --by predictor", .words(["improve", "signs.csv", "--by", "predictor", "--embeddings", "words"])),
             ("autodidact runs delete 1", .words(["runs", "delete", run])), ("autodidact pretrain --steps 1 --seed 1", .parsed),
         ]
 

@@ -1,3 +1,4 @@
+import Autodidact
 import Foundation
 import Tensors
 
