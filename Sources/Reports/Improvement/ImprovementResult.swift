@@ -66,7 +66,7 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
             /// The value for the model that the stage began with.
             package let before: Double
             /// The value for the model that the stage produced.
-            let after: Double
+            package let after: Double
 
             package init(before: Double, after: Double) {
                 self.before = before
