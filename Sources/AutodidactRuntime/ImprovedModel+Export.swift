@@ -16,9 +16,13 @@ extension ImprovedModel {
     }
 
     private static func open(_ url: URL, cores: Cores) async throws -> ImprovedModel {
+        guard FileManager.default.fileExists(atPath: url.path) else {
+            throw BadInput("there is no folder '\(url.path.shown)'; name the one that the model was exported to")
+        }
+        if Predictor.exists(in: url) { throw BadInput("'\(url.path.shown)' is only a part of an export; name the folder above it") }
         let predictorFolder = try Predictor.folder(inExport: url)
         guard let card = try JobCard.read(in: try CardSource(url)) else {
-            throw BadInput("'\(url.path.shown)' has no \(JobCard.fileName); name the folder of an exported model that has learned rows")
+            throw BadInput("'\(url.path.shown)' has no \(JobCard.fileName); name the export of a model that was trained on your rows")
         }
         let origin = ExportedFiles(url: url)
         if let predictorFolder {

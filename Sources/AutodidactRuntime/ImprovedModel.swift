@@ -52,7 +52,9 @@ public struct ImprovedModel: Sendable {
     public func answer(_ text: String) async throws -> ModelAnswer { try Self.only(try await answers(to: [text]), for: "text") }
 
     /// Answers a row that has the model's `inputColumns`, such as a struct or a dictionary.
-    public func answer(row: some Encodable) async throws -> ModelAnswer { try Self.only(try await answers(toRows: [row]), for: "row") }
+    public nonisolated(nonsending) func answer(row: some Encodable) async throws -> ModelAnswer {
+        try Self.only(try await answers(toRows: [row]), for: "row")
+    }
 
     /// Answers the last message of a conversation; the answer is not sure if the system message or the tools are those of another job.
     public func answer(_ conversation: AskedConversation) async throws -> ModelAnswer {
@@ -74,7 +76,7 @@ public struct ImprovedModel: Sendable {
     }
 
     /// Answers many rows, faster than one by one; the answer is nil for a row that is empty, or too long for a language model.
-    public func answers(toRows rows: some Sequence<some Encodable>) async throws -> [ModelAnswer?] {
+    public nonisolated(nonsending) func answers(toRows rows: some Sequence<some Encodable>) async throws -> [ModelAnswer?] {
         let questions = try rows.enumerated().map { index, row in
             do { return try question(in: row) } catch {
                 throw ModelError(.invalidRows, "rows[\(index)]: \(errorMessage(for: error))", property: "rows", row: index)

@@ -57,7 +57,7 @@ extension ImprovementRequest {
 
     /// Refuses an accuracy that is out of range.
     package static func check(sure: Double?) throws(BadInput) {
-        if let sure, !sureRange.contains(sure) { throw BadInput("--sure must be from 50% to 99.9%, such as 97%") }
+        if let sure, !sureRange.contains(sure) { throw BadInput("--sure must be from 50% to 99.9%, such as 97% or 0.97") }
     }
 
     /// Whether the result is to answer labels in place of an API, so that each request waits for it.

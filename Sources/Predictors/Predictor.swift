@@ -57,6 +57,9 @@ package struct Predictor: Answering {
     package var isSelfTrained: Bool { card.round != nil }
     package var hasEncoder: Bool { card.members.contains { $0.input != nil } }
 
+    /// The kind of each member with the encoder that it started from, such as `fine-tuned encoder e5-small-v2`.
+    package var memberNames: [String] { card.members.map(\.name) }
+
     /// The arithmetic of its encoders on this processor if their weights have 8 bits; else nil.
     package var roundedArithmetic: Arithmetic? { members.lazy.compactMap(\.roundedArithmetic).first }
 

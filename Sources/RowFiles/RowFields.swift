@@ -1,7 +1,7 @@
 /// The fields of a row that hold its prompt, answer and other parts, as names or as paths such as `extra_info.question`.
 public struct RowFields: Sendable, Hashable, Codable {
     /// The prompt's field; nil means `prompt`, else `messages`, else a field that `OtherPrompt` finds.
-    public let prompt: String?
+    public var prompt: String?
     /// The field of SQL that makes a query's database; nil means `setup`, else `schema`.
     public let setup: String?
     /// The field of the answer, or of the verifier's equivalent, such as tests; nil means a field that `StatedAnswer` finds, `answer`

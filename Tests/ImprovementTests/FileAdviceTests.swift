@@ -102,7 +102,8 @@ struct FileAdviceTests {
     /// The advice in the messages of the readers of jobs.
     private static func phrasesInSources() throws -> [String] {
         let folder = URL(fileURLWithPath: #filePath).deletingLastPathComponent().appending(path: "../../Sources/TaskLibrary/Jobs")
-        let files = try FileManager.default.contentsOfDirectory(at: folder.standardized, includingPropertiesForKeys: nil)
+        let paths = try FileManager.default.subpathsOfDirectory(atPath: folder.standardized.path).filter { $0.hasSuffix(".swift") }
+        let files = paths.map { folder.standardized.appending(path: $0) }
         let lines = try files.flatMap { try String(contentsOf: $0, encoding: .utf8).split(separator: "\n") }
         let phrases = lines.filter { !$0.contains("//") }.flatMap { advice(in: String($0)) }.map { "\($0.words)--\($0.option) \($0.value)" }
         try #require(phrases.count > 15)

@@ -76,6 +76,30 @@ struct ImprovedModelTests {
         #expect(again?.property == "folder")
     }
 
+    @MainActor
+    @Test("the main actor can train and ask with values that are not Sendable")
+    func mainActor() async throws {
+        final class Row: Encodable { var text = "torn again" }
+        let row = Row()
+        let model = try await ImprovedModel.train(on: tickets, seconds: 600, environment: environment) { request in
+            Self.onWords(&request)
+            request.fields.prompt = "text"
+            row.text = "paid twice"
+        }
+        #expect("\(try await model.answer(row: row))" == "px")
+    }
+
+    @Test("an evaluation notes the rows that helped to choose the model")
+    func chosenRows() async throws {
+        let store = try scratch.store()
+        _ = try await ImprovedModel.train(on: tickets, seconds: 600, in: store, environment: environment, configure: Self.onWords)
+        var request = EvalRequest(model: "last")
+        request.task.test = try scratch.write("all.csv", ["text,label"] + tickets.map { "\($0.text),\($0.label)" })
+        let notes = NoteLog()
+        _ = try await request.run(environment: notes.environment().with(store))
+        #expect(notes.mention("40 rows of the test helped to choose the model"))
+    }
+
     @Test("a model answers as apply does, from the store and from its export", arguments: [false, true])
     func asApplied(isLanguageModel: Bool) async throws {
         let store = try scratch.store()

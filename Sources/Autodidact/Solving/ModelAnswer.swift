@@ -2,7 +2,7 @@
 public struct ModelAnswer: Sendable, Hashable {
     /// The answer, in the form of those that the model has learned; empty for a calculation that has no value.
     public package(set) var response: String
-    /// The chance that the response is right, or for free text its expected chrF, in 0…1; nil for scores, and without a calibration.
+    /// The chance that the response is right, or for free text its expected chrF, in 0…1; nil if the model states none.
     public package(set) var confidence: Double?
     /// Whether the response is among those whose accuracy was certified; always false if nothing was certified.
     public package(set) var isSure = false
@@ -34,6 +34,11 @@ public struct ModelAnswer: Sendable, Hashable {
         self.isMalformed = isMalformed
         self.embedding = embedding
     }
+}
+
+extension ModelAnswer: CustomStringConvertible {
+    /// The response.
+    public var description: String { response }
 }
 
 /// A model that gives one answer to each question: a predictor, or a language model with its way of decoding.

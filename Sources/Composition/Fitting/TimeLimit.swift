@@ -6,7 +6,9 @@ package enum TimeLimit {
 
     /// Refuses a time limit that is out of range.
     package static func check(_ seconds: Double) throws(BadInput) {
-        guard seconds > 0 && seconds <= mostSeconds else { throw BadInput("--time must be above zero and at most 30 days, such as 20m") }
+        guard seconds > 0 && seconds <= mostSeconds else {
+            throw BadInput("--time must be above zero and at most 30 days, such as --time 20m")
+        }
     }
 
     /// A value above the least seconds, since the next measurement may come out a little slower.

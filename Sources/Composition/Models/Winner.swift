@@ -127,7 +127,8 @@ package struct Winner: Sendable {
         let text = """
             # The \(opened.name) of improvement \(improvement)
 
-            It is in `\(Predictor.folderName)`. Give the folder that holds this file to Autodidact's `apply`, `eval` or `serve`.
+            It is in `\(Predictor.folderName)`. Give the folder that holds this file to Autodidact's `apply`, `eval` or `serve`, or to \
+            `ImprovedModel(contentsOf:)` in Swift. It consists of: \(opened.memberNames.joined(separator: ", ")).
 
             \(Self.pythonAdvice(for: opened))\(Self.caveat(removesTemplate: header.columns.template?.isRemoved == true))
 

@@ -19,7 +19,7 @@ extension ImprovedModel {
     ///   - store: The store that records the improvement and its report; nil for a temporary one, which is removed with the model.
     ///   - configure: Sets further options, such as `fields` or `sure`.
     /// - Throws: `ModelError`.
-    public static func train(
+    public nonisolated(nonsending) static func train(
         on rows: some Sequence<some Encodable>, seconds: Double = ImprovementRequest.defaultSeconds, in store: RunStore? = nil,
         environment: RunEnvironment = RunEnvironment(), configure: (inout ImprovementRequest) -> Void = { _ in }
     ) async throws -> ImprovedModel {
