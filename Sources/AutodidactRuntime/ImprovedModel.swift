@@ -68,8 +68,8 @@ public struct ImprovedModel: Sendable {
     /// Answers many texts, faster than one by one; the answer is nil for a text that is empty, or too long for a language model.
     public func answers(to texts: [String]) async throws -> [ModelAnswer?] {
         guard requiredColumns.count <= 1 else {
-            let message =
-                "the model reads \(JobColumns.listed(requiredColumns, separator: " and ")), so one text is not enough; give them to answer(row:)"
+            let columns = JobColumns.listed(requiredColumns, separator: " and ")
+            let message = "the model reads \(columns), so one text is not enough; give them to answer(row:)"
             throw ModelError(.invalidArgument, message, property: "text")
         }
         return try await answers(toRows: texts.map { [card.job.columns.prompt.first ?? "prompt": $0] })

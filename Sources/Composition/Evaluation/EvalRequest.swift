@@ -328,9 +328,10 @@ public struct EvalRequest: Sendable, Hashable, Codable {
     func noteShortage(_ count: Int, of task: OpenedTask, in environment: RunEnvironment) {
         guard let problems, count < problems else { return }
         let place = levels.isEmpty ? "" : " on these levels"
+        let unit = task.file == nil ? "held-out problem" : "held-out row"
         let remedy = task.file != nil && self.task.test == nil ? "; --test FILE measures all rows of a file" : ""
         environment.notify(
-            "note: '\(task.family.card.slug)' has only \(counted(count, task.file == nil ? "held-out problem" : "held-out row"))\(place), not \(problems)\(remedy)"
+            "note: '\(task.family.card.slug)' has only \(counted(count, unit))\(place), not \(problems)\(remedy)"
         )
     }
 }
