@@ -60,7 +60,7 @@ def answering_tables(entries: dict[str, Row]) -> list[str]:
 
 
 def timing_table(entries: dict[str, Row]) -> list[str]:
-    """Milliseconds for each token, and the speed-up over the timing's own reference or else the plain one, with its range over the seeds."""
+    """Milliseconds for each token, and the speed-up over the timing's own reference or else the plain one, and its range over the seeds."""
     phases = (("sampleSeconds", "tokensSampled"), ("trainSeconds", "tokensTrained"))
 
     def seconds(entry: Row, plain: Row, seed: int) -> float:
