@@ -126,7 +126,8 @@ extension CommandLineTests {
         func planOfWrittenScores() async throws {
             func cost(_ readout: String) async throws -> [String: Any] {
                 let small = ["generations=1", "recipe.steps=1", "recipe.questionsPerStep=32", "recipe.samplesPerQuestion=8"]
-                let arguments = ["plan", "ssr-zero", "--set"] + small + ["recipe.readout=\(readout)", "--json"] + Self.models
+                let brief = ["evaluation.problems=16", "evaluation.samplesPerProblem=1", "evaluation.sealedProblems=0", "retention.tasks="]
+                let arguments = ["plan", "ssr-zero", "--set"] + small + brief + ["recipe.readout=\(readout)", "--json"] + Self.models
                 let outcome = try await Workplace.with { try await Program.run(arguments, in: $0.folder) }
                 let plan = try #require(try json(outcome.output) as? [String: Any], "\(outcome)")
                 return try #require(plan["cost"] as? [String: Any])
@@ -134,9 +135,9 @@ extension CommandLineTests {
             let (written, read) = (try await cost("sampled"), try await cost("expected"))
             #expect(written["writtenScores"] as? Int == 32 * 8 && written["continuations"] as? Int == 0)
             #expect(read["writtenScores"] as? Int == 0)
-            // Episodes are the same, each followed by a score of at most 8 tokens.
+            // Each episode is followed by a score of at most 8 tokens. Each plan estimates the episodes' length from its own sample.
             let more = (written["tokensSampled"] as? Int ?? 0) - (read["tokensSampled"] as? Int ?? 0)
-            #expect(more == 32 * 8 * 8)
+            #expect(abs(more - 2_048) < 1_024)
         }
 
         @Test("bench")

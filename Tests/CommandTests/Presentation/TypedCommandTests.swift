@@ -89,6 +89,10 @@ extension CommandLineTests {
                 .words(["eval", "--model", "last", "--compare", "seedling", "--test", "signs.csv"])
             ),
             ("autodidact improve 1 --by predictor", .words(["improve", "signs.csv", "--by", "predictor", "--embeddings", "words"])),
+            (
+                "autodidact improve FILE --by predictor",
+                .words(["improve", "signs.csv", "--by", "predictor", "--embeddings", "words"])
+            ),
             ("autodidact runs delete 1", .words(["runs", "delete", run])), ("autodidact pretrain --steps 1 --seed 1", .parsed),
         ]
 
