@@ -36,9 +36,9 @@ public struct ImprovedModel: Sendable {
     public var labels: [String] { card.job.knownLabels }
 
     /// The columns that its questions are made of.
-    public var inputColumns: [String] { card.job.columns.prompt + (card.job.columns.impliedPrompt ?? []) }
+    public var inputColumns: [String] { card.job.inputColumns }
 
-    /// Those of them without which a row is not a whole question; `input` is optional beside an instruction, as in Alpaca's rows.
+    /// The input columns that every row must have; in Alpaca's format, `input` is optional.
     private var requiredColumns: [String] {
         let implied = card.job.columns.impliedPrompt ?? []
         let optional = ["system", "system_prompt", "system_message", "history", "tools", "chat_template_kwargs"]

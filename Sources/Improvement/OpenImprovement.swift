@@ -264,9 +264,9 @@ final class OpenImprovement {
         }
         result.selfTeaching = analysis.selfTeaching(in: stages)
         result.id = record.id
-        let (header, columns) = (record.header, record.header.columns)
-        result.inputColumns = columns.prompt + (columns.impliedPrompt ?? [])
-        result.answerColumns = columns.answers ?? (columns.answer ?? columns.impliedAnswer).map { [$0] }
+        let header = record.header
+        result.inputColumns = header.inputColumns
+        result.answerColumns = header.answerColumns
         result.labels = header.knownLabels.isEmpty ? nil : header.knownLabels
         result.isAgreement = record.header.isLog
         if let accuracy = record.request.sure {

@@ -96,6 +96,12 @@ package struct JobCard: Sendable, VersionedFile {
 }
 
 extension Job.Header {
+    /// The columns that prompts are made of, whether they were named or follow from the rows' form.
+    package var inputColumns: [String] { columns.prompt + (columns.impliedPrompt ?? []) }
+
+    /// The columns of the answer; nil if they were not recorded.
+    package var answerColumns: [String]? { columns.answers ?? (columns.answer ?? columns.impliedAnswer).map { [$0] } }
+
     /// The labels, or the types of entity; empty for other jobs.
     package var knownLabels: [String] {
         guard let codec, codec.kind != .passage else { return labels }

@@ -77,9 +77,8 @@ extension Job {
 extension Job.Header {
     /// The columns that are read, as a phrase; nil if they were not recorded.
     fileprivate var readColumns: String? {
-        let prompts = columns.prompt + (columns.impliedPrompt ?? [])
-        let single: [String?] = [columns.answer ?? columns.impliedAnswer]
-        let answers = columns.answers ?? single.compactMap(\.self)
+        let prompts = inputColumns
+        let answers = answerColumns ?? []
         var parts: [String] = []
         if !prompts.isEmpty { parts.append("prompts in " + JobColumns.listed(prompts, separator: " and ")) }
         if !answers.isEmpty { parts.append("answers in " + JobColumns.listed(answers, separator: " and ")) }
