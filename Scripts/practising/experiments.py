@@ -46,6 +46,12 @@ class Bench:
         return folder, *SETTINGS[setting].write(self.data, folder)
 
 
+def processor_seconds() -> float:
+    """The processor time of all child processes that have ended."""
+    times = os.times()
+    return times.children_user + times.children_system
+
+
 def screened(bench: Bench, setting: str, validation: Path, *options: str) -> Row:
     """The result of `eval` for the untrained model on some validation rows."""
     model = ["--model", SETTINGS[setting].model, "--precision", "fastest"]
@@ -156,8 +162,10 @@ class Trial:
         base = SETTINGS[self.setting].model
         figures: Row = {}
         if self.recipe:
+            began = processor_seconds()
             run = trained(bench, self.setting, train, self.recipe, self.changes, self.seed)
             figures = {"recipe": self.recipe, "changes": self.changes, "seed": self.seed}
+            figures["practiceSeconds"] = round(processor_seconds() - began)
             figures |= {key: run[key] for key in ("tokensSampled", "tokensTrained")}
         responses = folder / "responses.jsonl"
         model = ["--model", "last", *store] if self.recipe else ["--model", base, "--precision", "fastest"]
@@ -227,6 +235,12 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
     label = f"{method}-{written}" + ("" if responses == 640 else f"-{responses}")
     return Trial(setting, label, recipe, f"steps={responses // RESPONSES_PER_STEP} {changes} learningRate={written}")
 
+
+# These trials run only by name, since those with the label `earlier` need the program of commit b54e6733, which has no shortcuts.
+RACE = [
+    *with_seeds(replace(trial("puzzles", "grpo", 3e-5), label="race-earlier"), seeds=3),
+    *with_seeds(replace(OTHERS_PUZZLES, label="race-shortcuts", changes=f"{OTHERS_PUZZLES.changes} {SHORTCUTS['8bit']}"), seeds=3),
+]
 
 QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(Screen(setting) for setting in VALIDATED),

@@ -108,13 +108,14 @@ def tables(entries: dict[str, Row]) -> str:
         lines.append(f"| {entry['setting']} | {entry['n']} | {' | '.join(cells)} |")
     lines += [
         "",
-        "| trial | n | accuracy | gain | gain in content | characters | tokens sampled | trained | core-minutes |",
-        "|---|--:|--:|---|---|--:|--:|--:|--:|",
+        "| trial | n | accuracy | gain | gain in content | characters | tokens sampled | trained | core-minutes | in practice |",
+        "|---|--:|--:|---|---|--:|--:|--:|--:|--:|",
     ]
     for entry in (entry for entry in entries.values() if "right" in entry):
         right, base = entry["right"], entries.get(f"{entry['setting']}-base")
         cells = [str(len(right)), accuracy(right)]
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
-        lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
+        cells += [f"{entry[key] / 60:.1f}" if key in entry else "" for key in ("seconds", "practiceSeconds")]
+        lines.append(f"| {entry['name']} | {' | '.join(cells)} |")
     return "\n".join(lines + answering_tables(entries) + timing_table(entries) + peer_table(entries) + final_table(entries))
