@@ -143,6 +143,33 @@ class Timing:
 
 
 @dataclass(frozen=True)
+class Race:
+    """The processor time of the first four steps of a trial of GRPO on puzzles, with several seeds.
+
+    Start all races at once on one core, so that a machine whose speed varies slows them alike.
+    """
+
+    label: str
+    changes: str = ""
+    setting: str = "puzzles"
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-race-{self.label}"
+
+    def measure(self, bench: Bench) -> Row:
+        _, train, _ = bench.files(self.name, self.setting)
+        runs = []
+        for seed in (1, 2, 3):
+            began = processor_seconds()
+            run = trained(bench, self.setting, train, "grpo", f"steps=4 problemsPerStep=4 {self.changes} learningRate=3e-5", seed)
+            runs.append(run | {"processorSeconds": round(processor_seconds() - began, 1)})
+        return {key: [run[key] for run in runs] for key in ("tokensSampled", "tokensTrained", "processorSeconds")} | {
+            "changes": self.changes
+        }
+
+
+@dataclass(frozen=True)
 class Trial:
     """One generation of a recipe, then the greedy answers to all validation rows. Without a recipe, those of the untrained model."""
 
@@ -162,10 +189,8 @@ class Trial:
         base = SETTINGS[self.setting].model
         figures: Row = {}
         if self.recipe:
-            began = processor_seconds()
             run = trained(bench, self.setting, train, self.recipe, self.changes, self.seed)
             figures = {"recipe": self.recipe, "changes": self.changes, "seed": self.seed}
-            figures["practiceSeconds"] = round(processor_seconds() - began)
             figures |= {key: run[key] for key in ("tokensSampled", "tokensTrained")}
         responses = folder / "responses.jsonl"
         model = ["--model", "last", *store] if self.recipe else ["--model", base, "--precision", "fastest"]
@@ -236,11 +261,8 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
     return Trial(setting, label, recipe, f"steps={responses // RESPONSES_PER_STEP} {changes} learningRate={written}")
 
 
-# These trials run only by name, since those with the label `earlier` need the program of commit b54e6733, which has no shortcuts.
-RACE = [
-    *with_seeds(replace(trial("puzzles", "grpo", 3e-5), label="race-earlier"), seeds=3),
-    *with_seeds(replace(OTHERS_PUZZLES, label="race-shortcuts", changes=f"{OTHERS_PUZZLES.changes} {SHORTCUTS['8bit']}"), seeds=3),
-]
+# The races run only by name, since `earlier` needs the program of commit b54e6733, which has no shortcuts.
+RACES = [Race("earlier"), Race("engine", ENGINE), Race("screen-cache-loops", OTHERS)]
 
 QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(Screen(setting) for setting in VALIDATED),

@@ -76,6 +76,17 @@ def timing_table(entries: dict[str, Row]) -> list[str]:
     return table("timing | ms a sampled token | ms a trained token | speed-up", rows)
 
 
+def race_table(entries: dict[str, Row]) -> list[str]:
+    """The processor time with each seed, and the speed-up over the earlier program with its range over the seeds."""
+    rows: list[list[object]] = []
+    for entry in (entry for entry in entries.values() if "processorSeconds" in entry):
+        seconds, earlier = entry["processorSeconds"], entries.get(f"{entry['setting']}-race-earlier", entry)["processorSeconds"]
+        ratios = [old / new for old, new in zip(earlier, seconds, strict=True)]
+        speed_up = f"{sum(earlier) / sum(seconds):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
+        rows.append([entry["name"], ", ".join(f"{one:.0f}" for one in seconds), speed_up])
+    return table("race | seconds of processor time | speed-up", rows)
+
+
 def peer_table(entries: dict[str, Row]) -> list[str]:
     rows: list[list[object]] = []
     for entry in entries.values():
@@ -108,14 +119,14 @@ def tables(entries: dict[str, Row]) -> str:
         lines.append(f"| {entry['setting']} | {entry['n']} | {' | '.join(cells)} |")
     lines += [
         "",
-        "| trial | n | accuracy | gain | gain in content | characters | tokens sampled | trained | core-minutes | in practice |",
-        "|---|--:|--:|---|---|--:|--:|--:|--:|--:|",
+        "| trial | n | accuracy | gain | gain in content | characters | tokens sampled | trained | core-minutes |",
+        "|---|--:|--:|---|---|--:|--:|--:|--:|",
     ]
     for entry in (entry for entry in entries.values() if "right" in entry):
         right, base = entry["right"], entries.get(f"{entry['setting']}-base")
         cells = [str(len(right)), accuracy(right)]
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
-        cells += [f"{entry[key] / 60:.1f}" if key in entry else "" for key in ("seconds", "practiceSeconds")]
-        lines.append(f"| {entry['name']} | {' | '.join(cells)} |")
-    return "\n".join(lines + answering_tables(entries) + timing_table(entries) + peer_table(entries) + final_table(entries))
+        lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
+    others = (answering_tables, timing_table, race_table, peer_table, final_table)
+    return "\n".join(lines + [line for other in others for line in other(entries)])
