@@ -21,7 +21,9 @@ struct Certification {
             meaning: MeaningCheck(validation: validation.compactMap(\.embedding)), hasFairTest: hasFairTest)
         func samples(_ episodes: [Episode]) -> [LearnThenTest.Sample] {
             episodes.map { episode in
-                let confidence = measured.answers[episode.problem.id].flatMap { rule.probability(of: $0, to: episode.problem.asked) }
+                let confidence = measured.answers[episode.problem.id].flatMap {
+                    rule.probability(of: $0, to: episode.problem.question.asked)
+                }
                 return LearnThenTest.Sample(confidence: confidence, isRight: episode.verdict.isCorrect)
             }
         }

@@ -113,4 +113,7 @@ public struct Question: Sendable, Hashable, Codable, Identifiable {
     public let level: Int
     /// The problem's split.
     public let split: Split
+
+    /// Its conversation, or its prompt as the user's only message.
+    package var asked: AskedConversation { conversation ?? AskedConversation([ConversationTurn(.user, prompt)]) }
 }

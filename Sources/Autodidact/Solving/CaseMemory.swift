@@ -107,7 +107,7 @@ public struct CaseMemory: Sendable {
             return try prompt(for: question.prompt, by: policy, showing: count, within: room)
         }
         let bare = try policy.prompt(asking: question)
-        let asked = question.conversation ?? AskedConversation([ConversationTurn(.user, question.prompt)])
+        let asked = question.asked
         var (shown, prompt) = ([Note](), bare)
         for next in notes(for: question.lastMessage, atMost: count) {
             let longer = try policy.prompt(of: asked.adding(shown + [next]))

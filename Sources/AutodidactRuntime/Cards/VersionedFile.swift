@@ -26,8 +26,7 @@ package struct CardSource: Sendable {
             metadata = nil
             return
         }
-        let keys = ["rows", "job", "judge"].map { "autodidact.\($0).json" }
-        do { metadata = try GGUFConversion.texts(keys, in: url) } catch { throw BadInput("\(error)") }
+        do { metadata = try GGUFConversion.texts(withPrefix: "autodidact.", in: url) } catch { throw BadInput("\(error)") }
     }
 }
 

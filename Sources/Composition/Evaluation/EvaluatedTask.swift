@@ -44,8 +44,8 @@ struct EvaluatedTask {
             opened = try await host.task(try Self.request(request, of: models[0]), for: reading)
         }
         opened.overlongRule = overlong
-        let tested = isTest ? opened.rowTask?.table.problems.filter { $0.problem.split == .heldOut } ?? [] : []
-        if case let chosen = tested.count(where: { reading.known.split(of: $0.problem.question) == .heldOut }), chosen > 0 {
+        let tested = isTest ? opened.rowTask?.table.problems.map(\.problem).filter { $0.split == .heldOut } ?? [] : []
+        if case let chosen = reading.known.count(tested, in: .heldOut), chosen > 0 {
             host.environment.notify(
                 "note: \(counted(chosen, "row")) of the test helped to choose the model, so the figures can look better than they are")
         }

@@ -61,7 +61,7 @@ package struct ResolvedModel: Sendable {
     /// Counts the held-out and sealed rows of a task that the model was trained on.
     package func trainedRows(heldOutIn task: OpenedTask) throws -> Int {
         guard let table = task.rowTask?.table, let known = try result?.knownRows() else { return 0 }
-        return table.problems.count { $0.problem.split != .train && known.split(of: $0.problem.question) == .train }
+        return known.count(table.problems.map(\.problem).filter { $0.split != .train }, in: .train)
     }
 
     /// The card of a trained judge; nil for other models.
@@ -180,7 +180,13 @@ extension RunEnvironment {
     ///
     /// - Parameter option: The option that errors name; nil for `--model`.
     package func resolve(_ name: String, for option: String? = nil, prefersRuns: Bool = false) async throws -> ResolvedModel {
-        let result = try result(named: name, prefersRuns: prefersRuns)
+        try await resolve(name, as: try result(named: name, prefersRuns: prefersRuns), for: option, prefersRuns: prefersRuns)
+    }
+
+    /// The same for a name whose run or export has been looked up.
+    package func resolve(_ name: String, as result: TrainedResult?, for option: String? = nil, prefersRuns: Bool) async throws
+        -> ResolvedModel
+    {
         if result != nil { try noteWinner(of: name, prefersRuns: prefersRuns) }
         try await shelf().fetch([result?.run?.manifest.exactModel ?? name], environment: self)
         do { return try resolved(name, as: result) } catch {

@@ -23,6 +23,7 @@ struct Finalist {
     private(set) var isAtEndpoint = false
     /// The facts that the result states about a predictor; nil for a language model.
     private(set) var predictor: TestedPredictor?
+    private var predictorPolicy: PredictorPolicy?
 
     /// The name of a predictor, and whether it is that of the continued result.
     struct TestedPredictor {
@@ -47,14 +48,15 @@ struct Finalist {
         identity = predictor.identity
         let policy = PredictorPolicy(predictor, header: open.record.header)
         answers = GreedyAnswers(family: open.task.family, policy: policy, isUnconstrained: true)
+        predictorPolicy = policy
         answersAllRows = true
         self.predictor = TestedPredictor(name: predictor.name, isEarlier: isEarlier)
     }
 
     /// Answers problems, and judges the answers.
     func judgedAnswers(to problems: [Problem]) async throws -> [JudgedAnswer] {
-        guard var policy = answers.policy as? PredictorPolicy else { return try await answers.episodes(on: problems).map(Self.judged) }
-        let prompts: [String] = problems.map { policy.predictor.codec.prompt(in: $0.asked) }
+        guard var policy = predictorPolicy else { return try await answers.episodes(on: problems).map(Self.judged) }
+        let prompts: [String] = problems.map { policy.predictor.codec.prompt(in: $0.question.asked) }
         let given = try await policy.predictor.predictions(for: prompts)
         policy.known = Dictionary(zip(prompts, given)) { first, _ in first }
         let episodes = try await GreedyAnswers(family: answers.family, policy: policy, isUnconstrained: true).episodes(on: problems)
@@ -66,9 +68,4 @@ struct Finalist {
         let answer = ModelAnswer(response: episode.response, probability: exp(episode.logprob), isTruncated: episode.stopReason == .length)
         return (episode, episode.sampledTokens > 0 ? answer : nil)
     }
-}
-
-extension Problem {
-    /// The problem as a client would ask it.
-    var asked: AskedConversation { conversation ?? AskedConversation([ConversationTurn(.user, prompt)]) }
 }

@@ -45,11 +45,11 @@ package struct GGUFConversion: Sendable {
         }
     }
 
-    /// Reads the texts that a file's metadata has under these keys.
-    package static func texts(_ keys: [String], in url: URL) throws -> [String: String] {
+    /// Reads the texts that a file's metadata has under the keys with a prefix.
+    package static func texts(withPrefix prefix: String, in url: URL) throws -> [String: String] {
         let file = try GGUFFile(url)
         var texts: [String: String] = [:]
-        for key in keys { texts[key] = try file.string(key) }
+        for key in file.metadata.keys.sorted() where key.hasPrefix(prefix) { texts[key] = try file.string(key) }
         return texts
     }
 

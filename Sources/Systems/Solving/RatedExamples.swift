@@ -108,7 +108,7 @@ struct RatedExamples: Sendable {
 
     /// The instruction opens the first message of the user, because a client may have a system message of its own.
     private static func conversation(_ instruction: String, showing notes: [Note], before question: Question) -> AskedConversation {
-        var asked = (question.conversation ?? AskedConversation([ConversationTurn(.user, question.prompt)])).adding(notes)
+        var asked = question.asked.adding(notes)
         if let first = asked.turns.firstIndex(where: { $0.speaker == .user }) {
             asked.turns[first].text = instruction + "\n\n" + asked.turns[first].text
         }

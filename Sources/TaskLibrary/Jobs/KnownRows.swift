@@ -27,6 +27,9 @@ package struct KnownRows: Sendable, Hashable {
     /// The split of a row; nil if the row is new.
     package func split(of question: Question) -> Split? { split(of: question.prompt, question.conversation) }
 
+    /// The number of problems that the model knows as rows of a split.
+    package func count(_ problems: [Problem], in wanted: Split) -> Int { problems.count { split(of: $0.question) == wanted } }
+
     /// These rows and later ones.
     package func merging(_ later: KnownRows) -> KnownRows {
         var all = self

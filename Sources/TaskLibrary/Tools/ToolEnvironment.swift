@@ -34,7 +34,7 @@ public struct ToolEnvironment: ExternalEnvironment {
         turns = 0
         do { offered = try offeredTools() } catch { return .outcome(.unscorable(reason: error.description)) }
         guard toolbox.syntax == .chat else { return .observation(problem.prompt) }
-        conversation = problem.conversation ?? AskedConversation([ConversationTurn(.user, problem.prompt)])
+        conversation = problem.question.asked
         conversation.tools = "[" + offered.map(\.json).joined(separator: ", ") + "]"
         return .call(ModelCall(conversation))
     }
