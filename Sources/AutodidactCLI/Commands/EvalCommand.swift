@@ -185,7 +185,8 @@ extension EvalOutcome {
 
     private func accuracyText(noun: ProblemNoun, color: TerminalColor) -> String {
         guard let comparison else {
-            return evaluationText(model: summary.model, task: summary.task, result: result, noun: noun, color: color)
+            return evaluationText(
+                model: summary.model, task: summary.task, result: result, noun: noun, countsTokens: summary.winner == nil, color: color)
         }
         return comparisonText(
             task: summary.task, incumbent: (comparison.summary.model, comparison.result), candidate: (summary.model, result),

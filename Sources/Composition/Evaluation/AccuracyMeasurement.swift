@@ -61,7 +61,7 @@ package func evaluation(
         family: family, levels: levels, settings: settings, maximumTokens: room + 1, meter: PhaseMeter(clock: clock), events: events)
     let problems = try evaluator.problems(.heldOut)
     evaluator.known = try known(problems)
-    let end = EarlyEnd()
+    let end = EarlyEnd(of: family)
     var evaluation = try await evaluator.evaluate(
         noted?.policy ?? measured.policy, on: problems, split: .heldOut, weightsHash: noted?.weightsHash ?? measured.weightsHash,
         isGrowing: measured.budget == nil,
@@ -73,7 +73,7 @@ package func evaluation(
     let count = result.outcomes.count
     var notes = [end.note(measured: count, of: total, budget: measured.budget)].compactMap(\.self)
     if let reason = evaluation.unanswered.min(by: { $0.key < $1.key })?.value {
-        notes.append("\(evaluation.unanswered.count) of \(counted(count, "problem")) got no response, one because \(reason.shown)")
+        notes.append("\(evaluation.unanswered.count) of \(counted(count, end.unit)) got no response, one because \(reason.shown)")
     }
     if let calls = result.calls { notes.append(calls.sentence) }
     let takesLimit = family.innermost is any RowTask || family.innermost is GoalTask || measured.endpoint != nil
@@ -87,7 +87,11 @@ package func evaluation(
 
 /// The handler of endpoint errors that end an evaluation early; the problems finished until then count.
 final class EarlyEnd: Sendable {
+    /// The word for one of the problems in notes.
+    let unit: String
     private let state = Mutex<OpenAIError?>(nil)
+
+    init(of family: any TaskFamily) { unit = family.innermost is any RowTask ? "row" : "problem" }
 
     /// The error that ended it; nil if the budget did, or it ran to its end.
     var failure: OpenAIError? { state.withLock { $0 } }
@@ -95,8 +99,8 @@ final class EarlyEnd: Sendable {
     /// A note on how many problems a partial result covers; nil if it covers all.
     func note(measured count: Int, of total: Int, budget: EvaluationBudget?) -> String? {
         guard count < total else { return nil }
-        let spent = failure == nil ? budget?.note(measured: count, of: total) : nil
-        return spent ?? "the result is that of the first \(count) of \(counted(total, "problem"))"
+        let spent = failure == nil ? budget?.note(measured: count, of: total, unit: unit) : nil
+        return spent ?? "the result is that of the first \(count) of \(counted(total, unit))"
     }
 
     /// Whether an error ends the evaluation with a partial result.

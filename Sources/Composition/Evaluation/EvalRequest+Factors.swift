@@ -64,7 +64,7 @@ extension PreparedEvaluation {
         let problems = try Evaluator(family: family, levels: levels, settings: settings, meter: meter).problems(.heldOut)
         let experiment: FactorExperiment
         do { experiment = try FactorExperiment(factors, on: problems, of: family) } catch { throw BadInput("\(path): \(error)") }
-        let (view, end, room) = (display(of: model), EarlyEnd(), maximumTokens ?? family.card.maximumResponseTokens)
+        let (view, end, room) = (display(of: model), EarlyEnd(of: family), maximumTokens ?? family.card.maximumResponseTokens)
         defer { view.close() }
         let result = try await experiment.run(
             by: model.policy, samples: samples, options: SamplingOptions(temperature: settings.temperature, maximumTokens: room + 1),
@@ -73,7 +73,7 @@ extension PreparedEvaluation {
         let cut = result.contrasts.filter { $0.cutOff > 0 }.map { "'\($0.factor.shown).\($0.level.shown)'" }
         let remarks = [
             end.note(measured: result.problems, of: problems.count, budget: measured.budget),
-            result.unscorable.map { "comparisons leave out problems with an unscorable response, one because \($0.shown)" },
+            result.unscorable.map { "comparisons leave out \(end.unit)s with an unscorable response, one because \($0.shown)" },
             cut.isEmpty
                 ? nil
                 : "responses were cut off at \(counted(room, "token")) in the comparison of \(cut.joined(separator: ", ")), "

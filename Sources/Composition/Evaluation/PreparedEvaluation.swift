@@ -80,7 +80,7 @@ struct PreparedEvaluation: Sendable {
             family: family, levels: levels, settings: EvaluationSettings(problems: settings.problems),
             maximumTokens: (maximumTokens ?? family.card.maximumResponseTokens) + 1, meter: PhaseMeter(clock: environment.world.clock),
             events: { view.receive($0) })
-        let (problems, end) = (try evaluator.problems(.heldOut), EarlyEnd())
+        let (problems, end) = (try evaluator.problems(.heldOut), EarlyEnd(of: task.family))
         let measurement = try await evaluator.measure(
             way.plan, by: model.policy, on: problems, isGrowing: measured.budget == nil,
             endingWhere: measured.endpoint == nil ? nil : end.isPlanned)

@@ -150,9 +150,9 @@ package struct EvaluationBudget: Sendable {
     }
 
     /// A note on how many problems the result covers, and the budget that all would need.
-    package func note(measured: Int, of problems: Int) -> String {
+    package func note(measured: Int, of problems: Int, unit: String) -> String {
         let enough = needed(for: problems, after: measured)
         return "the budget of \(tokens) tokens was spent, and the result is that of the first \(measured) of "
-            + "\(counted(problems, "problem")); all would take about \(enough): --set backend.tokenBudget=\(enough)"
+            + "\(counted(problems, unit)); all would take about \(enough): --set backend.tokenBudget=\(enough)"
     }
 }

@@ -173,7 +173,11 @@ public func evaluationText(model: String, task: String, result: EvaluationResult
 }
 
 /// The same with the given word for the problems.
-package func evaluationText(model: String, task: String, result: EvaluationResult, noun: ProblemNoun, color: TerminalColor) -> String {
+///
+/// - Parameter countsTokens: False for a predictor, which writes no tokens.
+package func evaluationText(
+    model: String, task: String, result: EvaluationResult, noun: ProblemNoun, countsTokens: Bool = true, color: TerminalColor
+) -> String {
     let scores = Scores(result), attempts = result.attempts.map { AttemptTable($0).lines } ?? []
     let lines = table(
         columns: [TextColumn(noun.count(scores.n, in: result.split)), TextColumn("", isRightAligned: true), TextColumn("")],
@@ -185,9 +189,8 @@ package func evaluationText(model: String, task: String, result: EvaluationResul
         },
         indent: 2
     )
-    let note =
-        "\(Figures.count(result.tokens)) tokens, \(Figures.plain(result.meanTokens)) for each sample, \(result.unscorable) unscorable"
-        + (result.cutOff.map { $0 > 0 ? ", \($0) cut off" : "" } ?? "")
+    let tokens = countsTokens ? "\(Figures.count(result.tokens)) tokens, \(Figures.plain(result.meanTokens)) for each sample, " : ""
+    let note = tokens + "\(result.unscorable) unscorable" + (result.cutOff.map { $0 > 0 ? ", \($0) cut off" : "" } ?? "")
     return ([StyledText("\(shortName(model)) on \(task)", .soft)] + lines + [StyledText("  " + note, .soft)] + attempts)
         .map { $0.rendered(color) }.joined(separator: "\n")
 }
