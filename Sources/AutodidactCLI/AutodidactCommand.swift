@@ -17,6 +17,7 @@ struct AutodidactCommand: AsyncParsableCommand {
             Exit codes: 0 done, 1 the work failed, 2 wrong usage or bad input, 130 interrupted.
             """,
         version: Versions.engine,
+        subcommands: [PythonCommand.self],
         groupedSubcommands: [
             CommandGroup(
                 name: "Main",

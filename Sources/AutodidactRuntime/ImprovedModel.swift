@@ -67,22 +67,26 @@ public struct ImprovedModel: Sendable {
 
     /// Answers many texts, faster than one by one; the answer is nil for a text that is empty, or too long for a language model.
     public func answers(to texts: [String]) async throws -> [ModelAnswer?] {
-        guard requiredColumns.count <= 1 else {
-            let columns = JobColumns.listed(requiredColumns, separator: " and ")
-            let message = "the model reads \(columns), so one text is not enough; give them to answer(row:)"
-            throw ModelError(.invalidArgument, message, property: "text")
-        }
+        try checkReadsOneText(remedy: "give them to answer(row:)", property: "text")
         return try await answers(toRows: texts.map { [card.job.columns.prompt.first ?? "prompt": $0] })
     }
 
     /// Answers many rows, faster than one by one; the answer is nil for a row that is empty, or too long for a language model.
     public nonisolated(nonsending) func answers(toRows rows: some Sequence<some Encodable>) async throws -> [ModelAnswer?] {
-        let questions = try rows.enumerated().map { index, row in
-            do { return try question(in: row) } catch {
-                throw ModelError(.invalidRows, "rows[\(index)]: \(errorMessage(for: error))", property: "rows", row: index)
-            }
-        }
-        return try await answers(toQuestions: questions)
+        let encoder = JSONEncoder()
+        return try await answers(toQuestions: try questions(in: rows) { String(decoding: try encoder.encode($0), as: UTF8.self) })
+    }
+
+    /// The same for rows that are texts of JSON objects.
+    package func answers(toJSONRows rows: [String]) async throws -> [ModelAnswer?] {
+        try await answers(toQuestions: try questions(in: rows) { $0 })
+    }
+
+    /// Refuses single texts if the model reads several columns.
+    package func checkReadsOneText(remedy: String, property: String) throws(ModelError) {
+        guard requiredColumns.count > 1 else { return }
+        let columns = JobColumns.listed(requiredColumns, separator: " and ")
+        throw ModelError(.invalidArgument, "the model reads \(columns), so one text is not enough; \(remedy)", property: property)
     }
 
     /// Writes the model into a new folder, which `init(contentsOf:cores:)` and the commands of `autodidact` can open.
@@ -97,9 +101,16 @@ public struct ImprovedModel: Sendable {
         try await ModelError.catching(as: .failed) { try await answering.answers(toPresent: questions, markedBy: rule) }
     }
 
+    private func questions<Row>(in rows: some Sequence<Row>, json: (Row) throws -> String) throws -> [AskedConversation?] {
+        try rows.enumerated().map { index, row in
+            do { return try question(inJSON: try json(row)) } catch {
+                throw ModelError(.invalidRows, "rows[\(index)]: \(errorMessage(for: error))", property: "rows", row: index)
+            }
+        }
+    }
+
     /// The conversation of a row; nil if its prompt is empty.
-    private func question(in row: some Encodable) throws -> AskedConversation? {
-        let text = String(decoding: try JSONEncoder().encode(row), as: UTF8.self)
+    private func question(inJSON text: String) throws -> AskedConversation? {
         guard case .object(let members) = try JSONNode.read(text, keepsNumbers: true) else {
             throw BadInput("the row has no columns; give a struct or a dictionary")
         }

@@ -35,7 +35,7 @@ struct CommandLineWords {
                 commands.append(word)
                 (command, rest) = (next, rest.dropFirst())
             } else {
-                unknown = Self.unknown(word, in: commands, among: subcommands.map(Self.name))
+                unknown = Self.unknown(word, in: commands, among: subcommands.filter { $0.configuration.shouldDisplay }.map(Self.name))
             }
         }
         self.commands = commands

@@ -17,24 +17,26 @@ extension ImprovedModel {
     /// - Parameter name: An id, a prefix of one, or `last`.
     public init(named name: String, in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws {
         self = try await ModelError.catching(as: .invalidModel, property: "name") {
-            try await Self.open(name, in: store, environment: environment.with(store), rows: nil)
+            try await Self.open(name, in: store, environment: environment.with(store), trainedWith: nil)
         }
     }
 
     /// The final test of its improvement, with scores, intervals and baselines; nil if it is untested, or was opened from an export.
     public var result: ImprovementResult? { (origin as? StoredModel)?.result }
 
-    /// - Parameter rows: The rows from memory on which it has just been trained; nil for a model that is opened by its name.
-    static func open(_ name: String, in store: RunStore, environment: RunEnvironment, rows: MemoryRows?) async throws -> ImprovedModel {
+    /// - Parameter input: The input on which it has just been trained; nil for a model that is opened by its name.
+    static func open(_ name: String, in store: RunStore, environment: RunEnvironment, trainedWith input: Training.Input?) async throws
+        -> ImprovedModel
+    {
         var origin = StoredModel(store: store, environment: environment)
         switch try store.entry(named: name) {
         case .run(let run): origin.id = run.id
         case .improvement(let improvement, _): (origin.id, origin.result) = (improvement.id, improvement.result)
         }
         var source = try await AnswerSource(named: origin.id, environment: environment)
-        if let rows {
-            origin.result = origin.result.map(rows.reworded)
-            if store.folder.path.hasPrefix(rows.folder.url.path) { origin.scratch = rows.folder }
+        if let input {
+            origin.result = origin.result.map(input.wording.result)
+            if let scratch = input.scratch, store.folder.path.hasPrefix(scratch.url.path) { origin.scratch = scratch }
             // A training that was stopped must end soon.
             source.calibrates = false
         }

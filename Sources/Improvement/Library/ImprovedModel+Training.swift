@@ -50,6 +50,13 @@ extension ImprovedModel {
             case message(String)
         }
 
+        /// The files that a program has handed over.
+        struct Input: Sendable {
+            let wording: LibraryWording
+            /// The folder that holds them, if this library has written them.
+            var scratch: ScratchFolder?
+        }
+
         /// The receiver of the events of the improvement that this task runs.
         @TaskLocal static var observer: AsyncStream<Event>.Continuation?
 
@@ -69,21 +76,30 @@ extension ImprovedModel {
             guard request.file == file.path else {
                 throw ModelError(.invalidArgument, "the rows take the place of `file`; leave it as it is", property: "file")
             }
+            let input = Input(wording: LibraryWording(language: .swift, files: [file.path: "rows"]), scratch: file.folder)
+            self.init(request, on: input, environment: environment) {
+                try store ?? RunStore(folder: file.folder.url.appendingPathComponent("store"))
+            }
+        }
+
+        /// Starts an improvement on files that are written already.
+        init(_ request: ImprovementRequest, on input: Input, environment: RunEnvironment, store: @escaping @Sendable () throws -> RunStore)
+        {
             let (events, observer) = AsyncStream.makeStream(of: Event.self)
             var reporting = environment
-            reporting.notify = { [path = file.path] line in
-                let message = LibraryWording(line, rowsAt: path).text
+            reporting.notify = { [wording = input.wording] line in
+                let message = wording.message(line).text
                 environment.notify(message)
                 observer.yield(.message(message))
             }
-            let task = Task { [request, reporting] in
+            let task = Task { [reporting] in
                 defer { observer.finish() }
                 do {
                     return try await Self.$observer.withValue(observer) {
-                        try await Self.run(request, on: file, in: store, environment: reporting)
+                        try await Self.run(request, on: input, in: try store(), environment: reporting)
                     }
                 } catch let error where !(error is CancellationError) {
-                    throw ModelError(error, rowsAt: file.path)
+                    throw input.wording.error(error)
                 }
             }
             observer.onTermination = { if case .cancelled = $0 { task.cancel() } }
@@ -110,11 +126,10 @@ extension ImprovedModel {
         /// The events since the start.
         public func makeAsyncIterator() -> AsyncStream<Event>.Iterator { events.makeAsyncIterator() }
 
-        private static func run(_ request: ImprovementRequest, on file: MemoryRows, in given: RunStore?, environment: RunEnvironment)
+        private static func run(_ request: ImprovementRequest, on input: Input, in store: RunStore, environment: RunEnvironment)
             async throws -> ImprovedModel
         {
-            let store = try given ?? RunStore(folder: file.folder.url.appendingPathComponent("store"))
-            try request.checkGivesImprovedModel(in: environment.with(store))
+            try request.checkGivesImprovedModel(in: environment.with(store), for: input.wording.language)
             var id: String?
             var best: String
             do {
@@ -128,7 +143,7 @@ extension ImprovedModel {
             }
             // A task of its own is not cancelled with this one.
             return try await Task { [best] in
-                try await open(best, in: store, environment: environment.with(store), rows: file)
+                try await open(best, in: store, environment: environment.with(store), trainedWith: input)
             }.value
         }
 
@@ -147,18 +162,19 @@ extension ImprovedModel {
 
 extension ImprovementRequest {
     /// Refuses options whose result an `ImprovedModel` cannot hold, or whose paid answers would be lost with the temporary rows.
-    fileprivate func checkGivesImprovedModel(in environment: RunEnvironment) throws {
+    fileprivate func checkGivesImprovedModel(in environment: RunEnvironment, for language: LibraryWording.Language) throws {
         let continuesPredictor = try from.flatMap { try environment.winner(named: $0, prefersRuns: true) } != nil
         let continued = try continuesPredictor ? nil : from.flatMap { try environment.result(named: $0, prefersRuns: true) }?.run?.manifest
         let objections: [(applies: Bool, flag: String, reason: String)] = [
-            (ModelName.isRemote(model ?? ""), "--model", "an ImprovedModel runs on this machine"),
-            (ModelName.isRemote(continued?.exactModel ?? ""), "--from", "an ImprovedModel runs on this machine"),
+            (ModelName.isRemote(model ?? ""), "--model", "the model must run on this machine"),
+            (ModelName.isRemote(continued?.exactModel ?? ""), "--from", "the model must run on this machine"),
             (by == .notes || continued?.hasNotes == true, by == nil ? "--from" : "--by", "notes cannot be exported as a model"),
             (harness != nil, "--agent", "an ImprovedModel gives single responses, and plays no episodes"),
             (teacher != nil, "--teacher", "its answers are kept beside a file"),
             (ask != nil && answers == nil, "--ask", "without --answers, the labels are kept beside a file"),
         ]
         guard let objection = objections.first(where: \.applies) else { return }
-        throw BadInput("\(objection.flag): \(objection.reason); write the rows to a file, and run an ImprovementRequest on that")
+        let other = language == .swift ? "an ImprovementRequest" : "'autodidact improve'"
+        throw BadInput("\(objection.flag): \(objection.reason); write the rows to a file, and run \(other) on that")
     }
 }

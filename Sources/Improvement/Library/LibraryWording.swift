@@ -3,72 +3,134 @@ import Composition
 import Foundation
 import LanguageModel
 import Remote
+import Reports
 import TaskLibrary
 
-/// A message of `improve` in the words of a program that has rows in memory: properties in place of flags, and indices in place of lines.
-struct LibraryWording {
-    private(set) var text: String
-    /// The property of the first flag in the message; nil if it has none.
-    private(set) var property: String?
-    /// The index of the first row that the message names; nil if it names none.
-    private(set) var row: Int?
-    /// Whether the message begins with the place of the rows, as those about their faults do.
-    let beginsWithRows: Bool
+/// The words of a program for the messages of `improve`: arguments in place of flags and temporary files, and indices in place of lines.
+struct LibraryWording: Sendable {
+    /// The language of the program, which decides the names of the arguments.
+    enum Language {
+        case swift
+        case python
+    }
+
+    /// A reworded message.
+    struct Message {
+        var text: String
+        /// The argument of the first flag in the message; nil if it has none.
+        var argument: String?
+        /// The argument with whose file the message begins, as those about its faults do.
+        var subject: String?
+        /// The index of the first row that the message names; nil if it names none.
+        var row: Int?
+    }
+
+    let language: Language
+    /// The names of the arguments that temporary files hold, by the files' paths.
+    let files: [String: String]
 
     /// The flags whose property is not their name in camel case.
-    private static let otherNames = [
+    private static let swiftNames = [
         "time": "seconds", "prompt-field": "fields.prompt", "answer-field": "fields.answer", "set": "settings",
         "unsafe-exec": "isUnconfined", "agent": "harness", "env": "harness", "tools": "harness", "cores": "environment.cores",
         "models": "environment.modelsFolder", "api-key-file": "environment.keyFile", "judge-key-file": "environment.judgeKeyFile",
         "teacher-key-file": "environment.teacherKeyFile", "tensorboard": "environment.tensorBoardFolder",
     ]
+    /// The flags that messages advise together with a value, and the words before such advice.
+    private static let advisedFlags: Set = ["kind", "prompt-field", "answer-field", "by"]
+    private static let adviceOpenings = ["add ", "add: ", "such as: "]
 
-    /// - Parameter path: The temporary file that holds the rows.
-    init(_ message: String, rowsAt path: String) {
-        beginsWithRows = message.hasPrefix(path)
-        var row: Int?
-        var property: String?
-        let parts = message.components(separatedBy: path)
-        let placed = parts.dropFirst().map { rest in
-            guard let line = rest.prefixMatch(of: /:([0-9]+)/), let number = Int(line.1) else { return "rows" + rest }
-            row = row ?? number - 1
-            return "rows[\(number - 1)]" + rest[line.range.upperBound...]
-        }
-        // Quoted text is the user's own, or a command for the terminal, and stays as it is.
-        let quoteOrFlag = /(?:^|[^\w])'[^']*'|--([a-z][a-z-]*)(?: ([0-9][0-9a-z.]*[smh]\b))?/.wordBoundaryKind(.simple)
-        text = (parts[0] + placed.joined()).replacing(quoteOrFlag) { match -> String in
-            guard let name = match.1.flatMap({ Self.property(ofFlag: String($0)) }) else { return String(match.0) }
-            property = property ?? name
-            guard let value = match.2 else { return "`\(name)`" }
-            guard name == "seconds", let seconds = ImprovementRequest.seconds(in: String(value)) else { return "`\(name)` \(value)" }
-            return "`seconds: \(String(format: "%.0f", seconds.rounded(.up)))`"
-        }
-        self.row = row
-        self.property = property
+    /// Rewords a message.
+    func message(_ given: String) -> Message {
+        var message = Message(text: given, subject: files.first { given.hasPrefix($0.key) }?.value)
+        for (path, name) in files.sorted(by: <) { Self.replace(path, by: name, in: &message) }
+        replaceFlags(in: &message)
+        return message
     }
 
-    /// The property of a request or its environment that a flag without its dashes sets; nil if there is none.
-    static func property(ofFlag flag: String) -> String? {
+    /// Rewords an error of an improvement, and gives it a code.
+    func error(_ error: any Error) -> ModelError {
+        let said = message(errorMessage(for: error))
+        let ofRows = ModelError(.invalidRows, said.text, property: said.argument ?? said.subject ?? "rows", row: said.row)
+        switch error {
+        case is TaskFileError, is JobError: return ofRows
+        case is BadInput where said.subject != nil: return ofRows
+        case is BadInput: return ModelError(.invalidArgument, said.text, property: said.argument, row: said.row)
+        case is SettingsError: return ModelError(.invalidArgument, said.text, property: "settings")
+        case is ModelDirectoryError, is ConversationError: return ModelError(.invalidModel, said.text, property: "model")
+        case let error as HubError where error.isOfInput: return ModelError(.invalidModel, said.text, property: "model")
+        default: return ModelError(.failed, said.text)
+        }
+    }
+
+    /// A result that names no temporary file.
+    func result(_ given: ImprovementResult) -> ImprovementResult {
+        var result = given
+        result.file = message(given.file).text
+        result.encoderCommand = nil
+        result.notes = result.notes.map { message($0).text }
+        return result
+    }
+
+    /// The argument that a flag without its dashes stands for; nil if there is none.
+    private func argument(ofFlag flag: String) -> String? {
+        if language == .python { return PythonArguments.name(ofFlag: flag) }
         let words = flag.split(separator: "-")
         let name = words.prefix(1).joined() + words.dropFirst().map(\.capitalized).joined()
-        return otherNames[flag] ?? (Mirror(reflecting: ImprovementRequest(file: "")).children.contains { $0.label == name } ? name : nil)
+        let isProperty = Mirror(reflecting: ImprovementRequest(file: "")).children.contains { $0.label == name }
+        return Self.swiftNames[flag] ?? (isProperty ? name : nil)
     }
-}
 
-extension ModelError {
-    /// The error of an improvement on rows in memory, which the temporary file at `path` holds.
-    init(_ error: any Error, rowsAt path: String) {
-        let wording = LibraryWording(errorMessage(for: error), rowsAt: path)
-        switch error {
-        case is TaskFileError, is JobError:
-            self.init(.invalidRows, wording.text, property: wording.property ?? "rows", row: wording.row)
-        case is BadInput where wording.beginsWithRows:
-            self.init(.invalidRows, wording.text, property: wording.property ?? "rows", row: wording.row)
-        case is BadInput: self.init(.invalidArgument, wording.text, property: wording.property, row: wording.row)
-        case is SettingsError: self.init(.invalidArgument, wording.text, property: "settings")
-        case is ModelDirectoryError, is ConversationError: self.init(.invalidModel, wording.text, property: "model")
-        case let error as HubError where error.isOfInput: self.init(.invalidModel, wording.text, property: "model")
-        default: self.init(.failed, wording.text)
+    private static func replace(_ path: String, by name: String, in message: inout Message) {
+        let parts = message.text.components(separatedBy: path)
+        message.text = parts[0]
+        for rest in parts.dropFirst() {
+            guard let line = rest.prefixMatch(of: /:([0-9]+)/), let number = Int(line.1) else {
+                message.text += name + rest
+                continue
+            }
+            message.row = message.row ?? number - 1
+            message.text += "\(name)[\(number - 1)]" + rest[line.range.upperBound...]
         }
+    }
+
+    private func replaceFlags(in message: inout Message) {
+        // Quoted text is the user's own, or a command for the terminal, and stays as it is.
+        let quoteOrFlag = /(?:^|[^\w])'[^']*'|--([a-z][a-z-]*)/.wordBoundaryKind(.simple)
+        var rest = message.text[...]
+        var text = ""
+        var followsAssignment = false
+        while let match = rest.firstMatch(of: quoteOrFlag) {
+            let between = rest[..<match.range.lowerBound]
+            text += between
+            rest = rest[match.range.upperBound...]
+            guard let flag = match.1.map(String.init), let name = argument(ofFlag: flag) else {
+                text += match.0
+                followsAssignment = false
+                continue
+            }
+            message.argument = message.argument ?? name
+            let isAdvised = followsAssignment && between == " " || Self.adviceOpenings.contains(where: text.hasSuffix)
+            let assigned = assignment(to: name, ofFlag: flag, isAdvised: isAdvised, taking: &rest)
+            text += "`\(assigned ?? name)`"
+            followsAssignment = assigned != nil
+        }
+        message.text = text + rest
+    }
+
+    /// The code that gives an argument the value at the start of `rest`, which it removes there; nil if no value follows the flag.
+    private func assignment(to name: String, ofFlag flag: String, isAdvised: Bool, taking rest: inout Substring) -> String? {
+        guard let value = rest.prefixMatch(of: /\ (?:'([^']*)'|([\w.\-]*\w(?:,[\w.\-]+)*))/) else { return nil }
+        let word = String(value.1 ?? value.2 ?? "")
+        let code: String
+        if flag == "time", let seconds = ImprovementRequest.seconds(in: word) {
+            code = language == .python ? "time=\"\(word)\"" : "seconds: \(String(format: "%.0f", seconds.rounded(.up)))"
+        } else if language == .python, isAdvised, Self.advisedFlags.contains(flag) {
+            code = "\(name)=\"\(word)\""
+        } else {
+            return nil
+        }
+        rest = rest[value.range.upperBound...]
+        return code
     }
 }

@@ -1,6 +1,5 @@
 import Composition
 import Foundation
-import Reports
 import Synchronization
 
 /// Rows from memory as a temporary file of JSON lines, so that they are read exactly as a user's file is.
@@ -30,15 +29,6 @@ struct MemoryRows: Sendable {
         } catch {
             throw ModelError(.failed, "the rows cannot be written to a temporary folder: \(errorMessage(for: error))")
         }
-    }
-
-    /// A result that does not name the temporary file.
-    func reworded(_ given: ImprovementResult) -> ImprovementResult {
-        var result = given
-        result.file = "rows"
-        result.encoderCommand = nil
-        result.notes = result.notes.map { LibraryWording($0, rowsAt: path).text }
-        return result
     }
 }
 

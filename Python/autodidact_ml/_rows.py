@@ -1,0 +1,131 @@
+"""Turns frames, data sets and dictionaries into JSON, without importing the libraries that they come from."""
+
+import datetime
+import decimal
+import json
+import math
+import os
+import sys
+import uuid
+from collections.abc import Iterable, Mapping
+from typing import Any
+
+from ._errors import RowsError
+
+
+def is_instance(value: object, module: str, name: str) -> bool:
+    return module in sys.modules and isinstance(value, getattr(sys.modules[module], name))
+
+
+def listed(rows: Any, argument: str) -> list[Any]:
+    """The rows of a table as dictionaries, or the items of any other collection."""
+    if is_instance(rows, "pandas", "DataFrame"):
+        if not rows.columns.is_unique:
+            repeated = rows.columns[rows.columns.duplicated()][0]
+            raise RowsError(f"{argument}: there are several columns '{repeated}'; give each a name of its own", argument)
+        return list(rows.to_dict("records")) if len(rows.columns) else [{}] * len(rows)
+    if is_instance(rows, "polars", "LazyFrame"):
+        rows = rows.collect()
+    if is_instance(rows, "polars", "DataFrame"):
+        return list(rows.to_dicts())
+    if is_instance(rows, "datasets", "DatasetDict"):
+        raise RowsError(f"{argument}: the data set has the splits {', '.join(rows)}; give one of them, as in data['train']", argument)
+    if is_instance(rows, "datasets", "Dataset"):
+        return [with_label_names(row, rows.features) for row in rows.to_list()]
+    if isinstance(rows, Mapping):
+        return of_columns(rows, argument)
+    if not is_collection(rows):
+        raise RowsError(f"{argument} is of type {type(rows).__name__}; give a frame, a data set or a list", argument)
+    return list(rows)
+
+
+def is_collection(value: object) -> bool:
+    return isinstance(value, Iterable) and not isinstance(value, str | bytes | os.PathLike)
+
+
+def of_columns(columns: Mapping[Any, Any], argument: str) -> list[Any]:
+    if not all(is_collection(cells) and not isinstance(cells, Mapping) for cells in columns.values()):
+        raise RowsError(f"{argument} is a dictionary, but not of columns; give a list of rows, even for one row", argument)
+    lists = {name: list(cells) for name, cells in columns.items()}
+    if len({len(cells) for cells in lists.values()}) > 1:
+        lengths = ", ".join(f"'{name}' has {len(cells)}" for name, cells in lists.items())
+        raise RowsError(f"{argument}: the columns must have equally many cells, but {lengths}", argument)
+    return [dict(zip(lists, cells, strict=True)) for cells in zip(*lists.values(), strict=True)]
+
+
+def with_label_names(value: Any, feature: Any) -> Any:
+    """A value of a data set with the names of its classes in place of their numbers; -1 marks a missing label there."""
+    if value is None:
+        return None
+    if is_instance(feature, "datasets", "ClassLabel"):
+        return feature.names[value] if value >= 0 else None
+    if isinstance(feature, Mapping) and isinstance(value, Mapping):
+        return {name: with_label_names(cell, feature[name]) for name, cell in value.items()}
+    if hasattr(feature, "feature") and isinstance(value, list):
+        return [with_label_names(item, feature.feature) for item in value]
+    return value
+
+
+def is_missing(value: object) -> bool:
+    if "pandas" in sys.modules and (value is sys.modules["pandas"].NA or value is sys.modules["pandas"].NaT):
+        return True
+    return value is None or isinstance(value, float | decimal.Decimal) and math.isnan(value)
+
+
+def plain(value: Any) -> Any:
+    """A value in the types of JSON. It raises ValueError with a description of a value that JSON cannot hold."""
+    if is_missing(value):
+        return None
+    if isinstance(value, str):
+        try:
+            value.encode()
+        except UnicodeEncodeError:
+            raise ValueError("a text with half of a surrogate pair") from None
+        return value
+    if isinstance(value, float) and math.isinf(value):
+        raise ValueError("an infinite number")
+    if isinstance(value, int | float):
+        return value
+    if isinstance(value, Mapping):
+        return {str(name): plain(cell) for name, cell in value.items()}
+    if isinstance(value, list | tuple):
+        return [plain(item) for item in value]
+    if isinstance(value, set | frozenset):
+        return [plain(item) for item in sorted(value, key=str)]
+    if isinstance(value, datetime.date | datetime.time):
+        return value.isoformat()
+    if isinstance(value, decimal.Decimal | uuid.UUID | datetime.timedelta):
+        return str(value)
+    if hasattr(value, "tolist"):
+        return plain(value.tolist())
+    raise ValueError(f"a value of type {type(value).__name__}")
+
+
+def json_rows(rows: list[Any], argument: str) -> list[str]:
+    """Each row as the text of a JSON object."""
+    texts = []
+    for index, row in enumerate(rows):
+        if not isinstance(row, Mapping):
+            raise RowsError(f"{argument}[{index}] is of type {type(row).__name__}; give a dictionary of columns", argument, index)
+        cells = {}
+        for name, cell in row.items():
+            try:
+                cells[str(name)] = plain(cell)
+            except ValueError as error:
+                remedy = "leave the column out, or convert it to text"
+                raise RowsError(f"{argument}[{index}]: column '{name}' has {error}; {remedy}", argument, index) from None
+        texts.append(json.dumps(cells))
+    return texts
+
+
+def texts(rows: list[Any], argument: str) -> list[str]:
+    """Each item as a text, which is empty for a missing value."""
+    found = []
+    for index, item in enumerate(rows):
+        try:
+            if not isinstance(item, str) and not is_missing(item):
+                raise ValueError(f"a value of type {type(item).__name__}")
+            found.append(plain(item) or "")
+        except ValueError as error:
+            raise RowsError(f"{argument}[{index}] is {error}; give only texts, or only dictionaries", argument, index) from None
+    return found
