@@ -41,7 +41,7 @@ static unsigned processor_features(void) {
     __get_cpuid_count(7, 1, &a, &b, &c, &d);
     return features | (a & bit_AVXVNNI ? CK_HAS_AVXVNNI : 0) | (a & bit_AVX512BF16 ? CK_HAS_AVX512BF16 : 0);
 #elif defined(__aarch64__) && defined(__APPLE__)
-    // All Apple silicon has the dot product. Its bf16 is not used, since products in fp32 go to Accelerate there.
+    // All Apple silicon has the dot product. Its bf16 (M2 and later) is not used, since no measurement shows that it beats fp32 there.
     return CK_HAS_NEON_DOT;
 #elif defined(__aarch64__) && defined(__linux__)
     // HWCAP_ASIMDDP and HWCAP2_BF16, which older headers lack.
@@ -71,7 +71,7 @@ int ck_use_instruction_set(const char *name) {
 }
 
 int ck_gemm_is_fast(void) {
-#if defined(__aarch64__) && !defined(__APPLE__)
+#if defined(__aarch64__)
     return 1;
 #else
     return ck_chosen.table != &ck_baseline;

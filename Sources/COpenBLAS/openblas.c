@@ -11,6 +11,10 @@ static void (*sgemm)(int order, int a_form, int b_form, int M, int N, int K, flo
                      int ldb, float kept, float *C, int ldc);
 
 static void load(void) {
+#ifdef __APPLE__
+    void *library = dlopen("/System/Library/Frameworks/Accelerate.framework/Accelerate", RTLD_NOW | RTLD_LOCAL);
+    void *product = library ? dlsym(library, "cblas_sgemm") : 0;
+#else
     void *library = dlopen("libopenblas.so.0", RTLD_NOW | RTLD_LOCAL);
     if (!library) return;
     void *product = dlsym(library, "cblas_sgemm"), *set_threads = dlsym(library, "openblas_set_num_threads");
@@ -19,6 +23,7 @@ static void load(void) {
     void (*set_num_threads)(int);
     memcpy(&set_num_threads, &set_threads, sizeof set_threads);
     set_num_threads(1);
+#endif
     memcpy(&sgemm, &product, sizeof product);
 }
 

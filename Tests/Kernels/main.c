@@ -41,7 +41,7 @@ static void check_machine(const char *set) {
     bool is_x86 = !strncmp(set, "avx", 3), has_bfloat16 = strstr(set, "bf16");
     EXPECT(!ck_use_instruction_set("no such set"));
     EXPECT(!strcmp(ck_instruction_set(), !strncmp(set, "avx512", 6) ? "avx512" : is_x86 ? "avx2" : "baseline"));
-#if defined(__aarch64__) && !defined(__APPLE__)
+#if defined(__aarch64__)
     EXPECT(ck_gemm_is_fast());
 #else
     EXPECT(ck_gemm_is_fast() == is_x86);

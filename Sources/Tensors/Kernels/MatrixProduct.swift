@@ -1,27 +1,16 @@
 import CKernels
-
-#if canImport(Accelerate)
-    import Accelerate
-#else
-    import COpenBLAS
-#endif
+import COpenBLAS
 
 /// The matrix product C = A · B (+ addend) on one core, by our packed kernels or by the system's BLAS.
 ///
 /// The kernels give each row the same bits in any batch, which BLAS libraries do not promise; they are used wherever they have
-/// vector code (x86-64 with AVX2 or AVX-512, arm64 Linux). BLAS serves the other machines that have it, and is the reference in tests.
+/// vector code (x86-64 with AVX2 or AVX-512, arm64). BLAS serves the other machines that have it, and is the reference in tests.
 public enum MatrixProduct {
     /// Whether our kernels are used on this machine; if so, results do not depend on how rows are batched.
     public static let usesKernels = ck_gemm_is_fast() == 1 || !hasBLAS
 
-    /// Whether the system has a BLAS library: always on Apple platforms, and on others if OpenBLAS is installed.
-    public static let hasBLAS: Bool = {
-        #if canImport(Accelerate)
-            true
-        #else
-            cob_is_installed() == 1
-        #endif
-    }()
+    /// Whether the system has a BLAS library: Accelerate on macOS, and OpenBLAS on Linux if it is installed.
+    public static let hasBLAS: Bool = cob_is_installed() == 1
 
     /// The vector instructions that the kernels use here: `avx512`, `avx2` or `baseline`.
     public static let instructionSet = unsafe String(cString: ck_instruction_set())
@@ -54,15 +43,9 @@ public enum MatrixProduct {
     ) {
         guard M > 0 && N > 0 else { return }
         if let addend = unsafe addend, unsafe addend != UnsafePointer(c) { unsafe c.update(from: addend, count: M * N) }
-        #if canImport(Accelerate)
-            unsafe cblas_sgemm(
-                CblasRowMajor, aTransposed ? CblasTrans : CblasNoTrans, bTransposed ? CblasTrans : CblasNoTrans, .init(M), .init(N),
-                .init(K), 1, a, .init(aStride), b, .init(bStride), addend == nil ? 0 : 1, c, .init(N))
-        #else
-            unsafe cob_sgemm(
-                aTransposed ? 1 : 0, bTransposed ? 1 : 0, CInt(M), CInt(N), CInt(K), a, CInt(aStride), b, CInt(bStride),
-                addend == nil ? 0 : 1, c, CInt(N))
-        #endif
+        unsafe cob_sgemm(
+            aTransposed ? 1 : 0, bTransposed ? 1 : 0, CInt(M), CInt(N), CInt(K), a, CInt(aStride), b, CInt(bStride),
+            addend == nil ? 0 : 1, c, CInt(N))
     }
 
     /// Speed of the product that the engine uses, or of BLAS if the system has it, on one core, in floating-point operations a second.

@@ -1,12 +1,7 @@
 import CKernels
+import COpenBLAS
 import Randomness
 import Testing
-
-#if canImport(Accelerate)
-    import Accelerate
-#else
-    import COpenBLAS
-#endif
 
 /// The packed product against a naive one in Double and against the system's BLAS.
 enum ProductChecks {
@@ -29,9 +24,7 @@ enum ProductChecks {
     }
 
     static func everySize() {
-        #if !canImport(Accelerate)
-            #expect(cob_is_installed() == 1, "the reference is missing; install libopenblas0")
-        #endif
+        #expect(cob_is_installed() == 1, "the reference is missing; install libopenblas0")
         var worst = 0.0, worstAgainstBLAS = 0.0, touched = 0
         for size in sizes {
             for form in 0..<8 {
@@ -70,15 +63,9 @@ enum ProductChecks {
                 unsafe ck_gemm(M, N, K, a, aStride, aTransposed ? 1 : 0, packed, base, cStride, accumulate ? added : nil)
             }
         }
-        #if canImport(Accelerate)
-            unsafe cblas_sgemm(
-                CblasRowMajor, aTransposed ? CblasTrans : CblasNoTrans, bTransposed ? CblasTrans : CblasNoTrans, .init(M), .init(N),
-                .init(K), 1, a, .init(aStride), b, .init(bStride), accumulate ? 1 : 0, &blas, .init(N))
-        #else
-            unsafe cob_sgemm(
-                aTransposed ? 1 : 0, bTransposed ? 1 : 0, CInt(M), CInt(N), CInt(K), a, CInt(aStride), b, CInt(bStride),
-                accumulate ? 1 : 0, &blas, CInt(N))
-        #endif
+        unsafe cob_sgemm(
+            aTransposed ? 1 : 0, bTransposed ? 1 : 0, CInt(M), CInt(N), CInt(K), a, CInt(aStride), b, CInt(bStride),
+            accumulate ? 1 : 0, &blas, CInt(N))
         var worst = 0.0, worstAgainstBLAS = 0.0, touched = 0
         for row in 0..<M {
             for column in 0..<N {
