@@ -35,8 +35,6 @@ let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-met
 let nio = ["NIOCore", "NIOHTTP1", "NIOPosix"].map { Target.Dependency.product(name: $0, package: "swift-nio") }
 let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let subprocess = Target.Dependency.product(name: "Subprocess", package: "swift-subprocess")
-// Paths, as Subprocess takes them; part of the system on Apple platforms.
-let systemPackage = Target.Dependency.product(name: "SystemPackage", package: "swift-system", condition: .when(platforms: [.linux]))
 
 let package = Package(
     name: "autodidact",
@@ -66,7 +64,6 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-log", from: "1.16.0"),
         .package(url: "https://github.com/apple/swift-metrics", from: "2.11.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
-        .package(url: "https://github.com/apple/swift-system", from: "1.5.0"),
         .package(url: "https://github.com/attaswift/BigInt", from: "6.0.1"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.0"),
     ],
@@ -79,16 +76,14 @@ let package = Package(
         .target(name: "CSystemZlib"),
         .target(name: "CSystemZstd"),
         .systemLibrary(name: "CSystemSQLite", pkgConfig: "sqlite3", providers: [.apt(["libsqlite3-dev"])]),
+        .target(name: "CSQLiteMemory", dependencies: ["CSystemSQLite"]),
+        .target(name: "Platform", swiftSettings: optimised),
         .target(name: "SQLiteAccess", dependencies: ["CSystemSQLite"], swiftSettings: optimised),
         .target(name: "Randomness", swiftSettings: optimised),
         .target(name: "Texts", swiftSettings: optimised),
+        .target(name: "Tensors", dependencies: ["CKernels", "COpenBLAS", "Platform", "Randomness"], swiftSettings: optimised),
         .target(
-            name: "Tensors",
-            // Apple platforms have Accelerate.
-            dependencies: ["CKernels", .target(name: "COpenBLAS", condition: .when(platforms: [.linux])), "Randomness"],
-            swiftSettings: optimised
-        ),
-        .target(name: "LanguageModel", dependencies: ["CSeedling", "Tensors", "Randomness", "Texts"], swiftSettings: optimised),
+            name: "LanguageModel", dependencies: ["CSeedling", "Platform", "Tensors", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Answers", dependencies: ["Texts", bigInt], swiftSettings: optimised),
         .target(name: "InnerLoops", dependencies: ["CDigest", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Autodidact", dependencies: ["InnerLoops", "Randomness", "Texts"], swiftSettings: quick),
@@ -118,9 +113,9 @@ let package = Package(
             ],
             swiftSettings: quick
         ),
-        .target(name: "Sandbox", dependencies: ["Autodidact", "Texts", subprocess, systemPackage], swiftSettings: quick),
-        .target(name: "Queries", dependencies: ["CSystemSQLite", "Autodidact", "Texts"], swiftSettings: quick),
-        .target(name: "RunStore", dependencies: ["SQLiteAccess", "Autodidact", "Texts"], swiftSettings: quick),
+        .target(name: "Sandbox", dependencies: ["Autodidact", "Platform", "Texts", subprocess], swiftSettings: quick),
+        .target(name: "Queries", dependencies: ["CSQLiteMemory", "CSystemSQLite", "Autodidact", "Texts"], swiftSettings: quick),
+        .target(name: "RunStore", dependencies: ["SQLiteAccess", "Autodidact", "Platform", "Texts"], swiftSettings: quick),
         .target(
             name: "AutodidactCore",
             dependencies: ["Autodidact", "Backends", "LanguageModel", "Randomness", "Recipes", "RunStore", "TaskLibrary"],
@@ -141,16 +136,16 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "AutodidactRuntime", "Backends", "Embeddings", "LanguageModel", "Observability", "Predictors", "Queries",
-                "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "AutodidactRuntime", "Backends", "Embeddings", "LanguageModel", "Observability", "Platform", "Predictors",
+                "Queries", "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
         ),
         .target(
             name: "Improvement",
             dependencies: [
-                "Autodidact", "AutodidactRuntime", "Backends", "Composition", "LanguageModel", "Observability", "Predictors", "Queries",
-                "Randomness", "Remote", "Reports", "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "AutodidactRuntime", "Backends", "Composition", "LanguageModel", "Observability", "Platform", "Predictors",
+                "Queries", "Randomness", "Remote", "Reports", "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
         ),
@@ -172,8 +167,8 @@ let package = Package(
         .target(
             name: "Learning",
             dependencies: [
-                "Autodidact", "Backends", "Composition", "Embeddings", "Improvement", "LanguageModel", "Predictors", "Remote", "Reports",
-                "RunStore", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts", logging, subprocess, systemPackage,
+                "Autodidact", "Backends", "Composition", "Embeddings", "Improvement", "LanguageModel", "Platform", "Predictors", "Remote",
+                "Reports", "RunStore", "Serving", "Systems", "TaskLibrary", "Tensors", "Texts", logging, subprocess,
             ],
             swiftSettings: quick
         ),
@@ -202,7 +197,7 @@ let package = Package(
         ),
 
         .target(
-            name: "TestSupport", dependencies: ["Autodidact", "Randomness", "WebServer", httpTypes], path: "Tests/TestSupport",
+            name: "TestSupport", dependencies: ["Autodidact", "Platform", "Randomness", "WebServer", httpTypes], path: "Tests/TestSupport",
             swiftSettings: optimised
         ),
         .target(name: "CSimulatedFiles", path: "Tests/CSimulatedFiles", linkerSettings: [.linkedLibrary("sqlite3")]),
@@ -212,10 +207,12 @@ let package = Package(
         ),
         // What `Scripts/simulate` runs.
         .executableTarget(name: "simulate", dependencies: ["SimulatedWorld"], path: "Tests/Simulate", swiftSettings: quick),
+        .testTarget(name: "PlatformTests", dependencies: ["Platform"], swiftSettings: quick),
         .testTarget(name: "SQLiteAccessTests", dependencies: ["SQLiteAccess"], swiftSettings: quick),
         .testTarget(name: "RandomnessTests", dependencies: ["Randomness"], swiftSettings: quick),
         .testTarget(name: "TextsTests", dependencies: ["Texts"], swiftSettings: quick),
-        .testTarget(name: "TensorsTests", dependencies: ["Tensors", "CKernels", "COpenBLAS", "Randomness"], swiftSettings: optimised),
+        .testTarget(
+            name: "TensorsTests", dependencies: ["Tensors", "CKernels", "COpenBLAS", "Platform", "Randomness"], swiftSettings: optimised),
         .testTarget(
             name: "LanguageModelTests", dependencies: ["LanguageModel", "Tensors", "Randomness", "TestSupport", "Texts"],
             exclude: ["Tokenizer/Fixtures"],
@@ -267,7 +264,7 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "SandboxTests", dependencies: ["Sandbox", "Autodidact", "Randomness", "TaskLibrary", systemPackage],
+            name: "SandboxTests", dependencies: ["Sandbox", "Autodidact", "Platform", "Randomness", "TaskLibrary"],
             exclude: ["Programs"], swiftSettings: quick
         ),
         .testTarget(
@@ -280,7 +277,7 @@ let package = Package(
             swiftSettings: quick),
         .testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
         .testTarget(
-            name: "RunStoreTests", dependencies: ["RunStore", "Autodidact", "Randomness", "SQLiteAccess", "TestSupport"],
+            name: "RunStoreTests", dependencies: ["RunStore", "Autodidact", "Platform", "Randomness", "SQLiteAccess", "TestSupport"],
             exclude: ["Fixtures"],
             swiftSettings: quick
         ),
@@ -344,8 +341,8 @@ let package = Package(
         .testTarget(
             name: "CommandTests",
             dependencies: [
-                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "NumberSystems", "Remote", "Reports", "RunStore",
-                "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", argumentParser, subprocess, systemPackage,
+                "AutodidactCLI", "Autodidact", "Backends", "Composition", "LanguageModel", "NumberSystems", "Platform", "Remote", "Reports",
+                "RunStore", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", argumentParser, subprocess,
             ],
             exclude: ["Fixtures"], swiftSettings: quick
         ),

@@ -1,10 +1,4 @@
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import Foundation
 
 /// A node in the tree of random keys: every draw of a run is named by its path from the run's seed.
 ///
@@ -135,7 +129,7 @@ public enum Philox {
     }
 }
 
-/// The two functions of the C library that `normal()` needs, without Foundation.
+/// The two functions of the C library that `normal()` needs.
 extension Double {
     static func logarithm(_ x: Double) -> Double { log(x) }
     static func cosine(_ x: Double) -> Double { cos(x) }

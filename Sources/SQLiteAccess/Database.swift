@@ -34,7 +34,8 @@ import Foundation
         guard code == SQLITE_OK else { throw lastError }
         _ = unsafe sqlite3_extended_result_codes(connection, 1)
         _ = unsafe sqlite3_busy_timeout(connection, Int32(clamping: Int64(patience / .milliseconds(1))))
-        try execute(sql: "PRAGMA foreign_keys = ON")
+        // fullfsync has an effect only on macOS, whose fsync leaves data in the drive's cache.
+        try execute(sql: "PRAGMA foreign_keys = ON; PRAGMA fullfsync = ON")
     }
 
     deinit {

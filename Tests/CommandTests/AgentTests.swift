@@ -1,4 +1,5 @@
 import Foundation
+import Platform
 import Testing
 
 extension CommandLineTests {
@@ -270,7 +271,9 @@ extension CommandLineTests {
             }
         }
 
-        @Test("a crash and a time-out are unscorable, and no process outlives them", arguments: ["sys.exit(3)", "time.sleep(1000)"])
+        @Test(
+            "a crash and a time-out are unscorable, and no process outlives them", .enabled(if: OperatingSystem.current == .linux),
+            arguments: ["sys.exit(3)", "time.sleep(1000)"])
         func failure(ending: String) async throws {
             let agent = """
                 chat(asked, max_tokens=1)

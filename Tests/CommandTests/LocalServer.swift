@@ -3,12 +3,6 @@ import Foundation
 import Subprocess
 import Testing
 
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
-
 /// The program while it serves on a free port of loopback.
 struct LocalServer: Sendable {
     /// A message of the model.

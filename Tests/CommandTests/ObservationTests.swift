@@ -2,12 +2,6 @@ import Foundation
 import Subprocess
 import Testing
 
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
-
 extension CommandLineTests {
     /// Logs, metrics and the secret that guards them.
     @Suite("what machines are told")

@@ -1,11 +1,6 @@
 import Foundation
+import Platform
 import Subprocess
-
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
 
 /// The program while it runs: its stderr can be followed, and signals sent.
 final class RunningProgram: Sendable {
@@ -31,9 +26,9 @@ final class RunningProgram: Sendable {
                 errors.close()
             }
             let result = try await Subprocess.run(
-                .path(FilePath(program)), arguments: Arguments(words),
+                .path(.init(systemPath: program)), arguments: Arguments(words),
                 environment: .custom(["PATH": "/usr/bin:/bin", "HOME": folder.path, "COLUMNS": "80", "HF_HUB_OFFLINE": "1"]),
-                workingDirectory: FilePath(folder.path), input: .none, output: .string(limit: Self.maximumOutput), error: .sequence
+                workingDirectory: .init(systemPath: folder.path), input: .none, output: .string(limit: Self.maximumOutput), error: .sequence
             ) { execution in
                 errors.begin(execution.processIdentifier.value)
                 for try await piece in execution.standardError { errors.append(Data(buffer: piece)) }

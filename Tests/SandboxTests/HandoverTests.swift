@@ -1,13 +1,10 @@
 import Autodidact
 import Foundation
+import Platform
 import Synchronization
 import Testing
 
 @testable import Sandbox
-
-#if canImport(Glibc)
-    import Glibc
-#endif
 
 /// An interpreter that dies before it has a program says nothing about the program.
 @Suite("An interpreter that dies on us", .serialized)
@@ -75,7 +72,7 @@ struct HandoverTests {
         #expect(verdict.reward == 0 && !verdict.isCorrect, "\(verdict)")
     }
 
-    @Test("interpreters that were killed while they waited are passed over")
+    @Test("interpreters that were killed while they waited are passed over", .enabled(if: OperatingSystem.current == .linux))
     func killedUnconfined() async throws {
         let host = try Host()
         try await killWaiting(of: host, in: .unconfined(name: host.mark))

@@ -1,17 +1,9 @@
 import Autodidact
 import Foundation
+import Platform
 import Testing
 
 @testable import Sandbox
-
-#if canImport(Glibc)
-    import Glibc
-#endif
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
 
 /// What a hostile program would like to reach: canary files, an environment, an open descriptor, a listening socket, other processes.
 struct Host {
@@ -40,7 +32,7 @@ struct Host {
     }()
 
     /// Held open and inheritable for the whole suite, as a descriptor that somebody forgot.
-    private static let forgotten: FileDescriptor? = try? FileDescriptor.open(FilePath(#filePath), .readOnly)
+    private static let forgotten = unsafe open(#filePath, O_RDONLY)
 
     init() throws {
         folder = FileManager.default.temporaryDirectory.appendingPathComponent("canary-\(UUID().uuidString)")
@@ -48,7 +40,7 @@ struct Host {
         try Self.secret.write(to: folder.appendingPathComponent("secret"), atomically: true, encoding: .utf8)
         Self.plantSecret()
         environment = ProcessInfo.processInfo.environment
-        try #require(Self.forgotten != nil)
+        try #require(Self.forgotten >= 0)
     }
 
     /// Puts the canary into this process's environment: one variable for all suites, because some hold the whole environment constant.
@@ -98,17 +90,13 @@ struct Host {
 
     /// A port of this machine that listens.
     static let port: Int = {
-        #if canImport(Glibc)
-            let listener = socket(AF_INET, Int32(SOCK_STREAM.rawValue), 0)
-            var address = sockaddr_in()
-            var size = socklen_t(MemoryLayout<sockaddr_in>.size)
-            guard listen(listener, 8) == 0 else { return 0 }
-            let named = unsafe withUnsafeMutablePointer(to: &address) { pointer in
-                unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { unsafe getsockname(listener, $0, &size) }
-            }
-            return named == 0 ? Int(UInt16(bigEndian: address.sin_port)) : 0
-        #else
-            return 0
-        #endif
+        let listener = socket(AF_INET, SocketFlags.stream, 0)
+        var address = sockaddr_in()
+        var size = socklen_t(MemoryLayout<sockaddr_in>.size)
+        guard listen(listener, 8) == 0 else { return 0 }
+        let named = unsafe withUnsafeMutablePointer(to: &address) { pointer in
+            unsafe pointer.withMemoryRebound(to: sockaddr.self, capacity: 1) { unsafe getsockname(listener, $0, &size) }
+        }
+        return named == 0 ? Int(UInt16(bigEndian: address.sin_port)) : 0
     }()
 }

@@ -1,15 +1,12 @@
 import Autodidact
 import Foundation
+import Platform
 import Testing
 
 @testable import Sandbox
 
-#if canImport(Glibc)
-    import Glibc
-#endif
-
 /// A keeper may be killed, by the system for want of memory or by us; what it holds ends all the same, and is not blamed.
-@Suite("A keeper that is killed")
+@Suite("A keeper that is killed", .enabled(if: OperatingSystem.current == .linux))
 struct KeeperTests {
     private static let patience = Duration.seconds(60)
 

@@ -1,10 +1,11 @@
 import Autodidact
 import Foundation
+import Platform
 import Testing
 
 @testable import Sandbox
 
-@Suite("Without a sandbox")
+@Suite("Without a sandbox", .enabled(if: OperatingSystem.current == .linux))
 struct UnconfinedTests {
     @Test("limits hold, and the verdict is as far away")
     func limits() async throws {

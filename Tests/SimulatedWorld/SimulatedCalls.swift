@@ -2,14 +2,6 @@ import Foundation
 import RunStore
 import Synchronization
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The system's file functions as they are on a simulated disk.
 struct SimulatedCalls: SystemCalls {
     let volume: SimulatedVolume

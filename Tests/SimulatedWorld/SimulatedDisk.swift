@@ -3,14 +3,6 @@ import Foundation
 import RunStore
 import Synchronization
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The store's own disk, `SystemDisk`, on a simulated volume.
 ///
 /// All that it writes goes through `SimulatedCalls`, so its order of steps is what is tested; what it asks Foundation for is a step here.

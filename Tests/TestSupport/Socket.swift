@@ -1,13 +1,6 @@
 import Foundation
+import Platform
 package import WebServer
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
 
 /// A blocking TCP socket, so that tests reach the server by other code than its own.
 ///
@@ -57,13 +50,7 @@ package struct Socket: Sendable, Hashable {
     package func send(_ bytes: ArraySlice<UInt8>) throws(SocketFault) -> Int {
         try transfer {
             unsafe bytes.withUnsafeBytes { bytes in
-                #if canImport(Darwin)
-                    unsafe Darwin.send(descriptor, bytes.baseAddress, bytes.count, 0)
-                #elseif canImport(Glibc)
-                    unsafe Glibc.send(descriptor, bytes.baseAddress, bytes.count, Int32(MSG_NOSIGNAL))
-                #elseif canImport(Musl)
-                    unsafe Musl.send(descriptor, bytes.baseAddress, bytes.count, Int32(MSG_NOSIGNAL))
-                #endif
+                unsafe Foundation.send(descriptor, bytes.baseAddress, bytes.count, SocketFlags.noSignal)
             }
         }
     }
@@ -75,15 +62,7 @@ package struct Socket: Sendable, Hashable {
     package func hangUp() { _ = shutdown(descriptor, Int32(SHUT_RDWR)) }
 
     /// Releases the descriptor.
-    package func close() {
-        #if canImport(Darwin)
-            _ = Darwin.close(descriptor)
-        #elseif canImport(Glibc)
-            _ = Glibc.close(descriptor)
-        #elseif canImport(Musl)
-            _ = Musl.close(descriptor)
-        #endif
-    }
+    package func close() { _ = Foundation.close(descriptor) }
 
     /// Waits until a read would not block; false if that takes longer than `time`.
     package func isReadable(within time: Duration) throws(SocketFault) -> Bool {
@@ -96,14 +75,14 @@ package struct Socket: Sendable, Hashable {
         host: String, port: Int, _ open: (Socket, UnsafePointer<sockaddr>, socklen_t) -> Int32?
     ) throws(SocketFault) -> Socket {
         var hints = unsafe addrinfo()
-        unsafe (hints.ai_family, hints.ai_socktype, hints.ai_flags) = (AF_UNSPEC, plainStream, AI_NUMERICSERV)
+        unsafe (hints.ai_family, hints.ai_socktype, hints.ai_flags) = (AF_UNSPEC, SocketFlags.stream, AI_NUMERICSERV)
         var first: UnsafeMutablePointer<addrinfo>?
         let code = unsafe getaddrinfo(host, "\(port)", &hints, &first)
         guard code == 0 else { throw .unknownHost(unsafe String(cString: gai_strerror(code))) }
         defer { unsafe freeaddrinfo(first) }
         var (fault, next) = unsafe (EADDRNOTAVAIL, first)
         while let entry = unsafe next?.pointee {
-            let descriptor = unsafe socket(entry.ai_family, stream, entry.ai_protocol)
+            let descriptor = unsafe socket(entry.ai_family, SocketFlags.stream | SocketFlags.closeOnExec, entry.ai_protocol)
             if descriptor >= 0 {
                 let socket = Socket(descriptor: descriptor)
                 _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
@@ -131,24 +110,11 @@ package struct Socket: Sendable, Hashable {
     /// Sets the options that some systems cannot set when they create the socket.
     private func prepare() {
         _ = fcntl(descriptor, F_SETFD, FD_CLOEXEC)
-        #if canImport(Darwin)
-            set(SOL_SOCKET, SO_NOSIGPIPE)
-        #endif
+        if let option = SocketFlags.noSignalOption { set(SOL_SOCKET, option) }
     }
 
     private func set(_ level: Int32, _ option: Int32) {
         var one: Int32 = 1
         _ = unsafe setsockopt(descriptor, level, option, &one, socklen_t(MemoryLayout<Int32>.size))
     }
-
-    #if canImport(Glibc)
-        private static let plainStream = Int32(SOCK_STREAM.rawValue)
-        private static let stream = plainStream | Int32(SOCK_CLOEXEC.rawValue)
-    #elseif canImport(Musl)
-        private static let plainStream = SOCK_STREAM
-        private static let stream = SOCK_STREAM | SOCK_CLOEXEC
-    #else
-        private static let plainStream = SOCK_STREAM
-        private static let stream = SOCK_STREAM
-    #endif
 }

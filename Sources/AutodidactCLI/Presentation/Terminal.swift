@@ -1,14 +1,6 @@
 import Foundation
 import Reports
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// One of the standard streams, as far as it may be a terminal.
 struct Terminal: Sendable {
     static let output = Terminal(descriptor: STDOUT_FILENO)

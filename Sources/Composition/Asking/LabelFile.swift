@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Platform
 import RunStore
 package import Systems
 import TaskLibrary
@@ -54,7 +55,7 @@ package struct LabelFile: AnswerRecord {
 
     package func append(_ answer: KeptAnswer) throws {
         try AppendedFile(url.path).append(Self.line(of: answer))
-        try FileHandle(forWritingTo: url).synchronize()
+        try FileHandle(forWritingTo: url).synchronizeFully()
     }
 
     package func removeLast(_ answer: KeptAnswer) throws {
@@ -64,7 +65,7 @@ package struct LabelFile: AnswerRecord {
         }
         let file = try FileHandle(forWritingTo: url)
         try file.truncate(atOffset: UInt64(content.count - line.count))
-        try file.synchronize()
+        try file.synchronizeFully()
     }
 
     private func text() throws -> String { try InputFile(path, kind: "file of answers").text(most: Self.mostBytes) }

@@ -1,30 +1,12 @@
 import Foundation
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import Platform
 
 /// The resident memory of this process.
 package enum ProcessMemory {
     /// The peak resident size, in millions of bytes; 0 if the system does not report it.
     package static var peakMegabytes: Double {
         if let kibibytes = linuxPeak { return kibibytes * 1024 / 1e6 }
-        var usage = rusage()
-        #if canImport(Glibc)
-            let own = RUSAGE_SELF.rawValue
-        #else
-            let own = RUSAGE_SELF
-        #endif
-        guard unsafe getrusage(.init(own), &usage) == 0 else { return 0 }
-        #if canImport(Darwin)
-            return Double(usage.ru_maxrss) / 1e6
-        #else
-            return Double(usage.ru_maxrss) * 1024 / 1e6
-        #endif
+        return Double(SystemMemory.peakBytes ?? 0) / 1e6
     }
 
     /// The peak in KiB where there is a `/proc`; `getrusage` would there report at least that of the process that started this one.

@@ -1,6 +1,7 @@
 import Autodidact
 import Composition
 import Foundation
+import Platform
 import RunStore
 import Texts
 
@@ -77,7 +78,7 @@ struct PartialOutput {
 
     private mutating func write(_ text: String) throws {
         try handle.write(contentsOf: Data(text.utf8))
-        try handle.synchronize()
+        try handle.synchronizeFully()
         state.bytes += UInt64(text.utf8.count)
         try SystemDisk().writeAtomically(try JSONEncoder().encode(state), to: stateFile)
     }

@@ -1,12 +1,5 @@
 import Foundation
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import Platform
 
 /// Atomic writing of a file of any size: a reader sees either the old file or the whole new one.
 enum AtomicWriting {
@@ -19,7 +12,7 @@ enum AtomicWriting {
             let file = try FileHandle(forWritingTo: part)
             do {
                 try body(file)
-                try file.synchronize()
+                try file.synchronizeFully()
             } catch {
                 try? file.close()
                 throw error

@@ -53,10 +53,7 @@ public struct SafetensorsFile: Sendable {
     /// All numbers of a tensor, rows last-index-fastest, widened to `Float` exactly.
     /// - Throws: `SafetensorsError.missingTensor`.
     public func floats(_ tensor: String) throws(SafetensorsError) -> [Float] {
-        var floats = [Float](repeating: 0, count: try entry(tensor).count)
-        var span = floats.mutableSpan
-        try read(tensor, into: &span)
-        return floats
+        try TensorBytes.floats(count: entry(tensor).count) { span throws(SafetensorsError) in try read(tensor, into: &span) }
     }
 
     /// Fills memory that the caller owns with the numbers of a tensor, from its number `start` on.
@@ -73,10 +70,9 @@ public struct SafetensorsFile: Sendable {
 
     /// Some numbers of a tensor, so that it need not be held whole.
     func floats(_ tensor: String, in range: Range<Int>) throws(SafetensorsError) -> [Float] {
-        var floats = [Float](repeating: 0, count: range.count)
-        var span = floats.mutableSpan
-        try read(tensor, from: range.lowerBound, into: &span)
-        return floats
+        try TensorBytes.floats(count: range.count) { span throws(SafetensorsError) in
+            try read(tensor, from: range.lowerBound, into: &span)
+        }
     }
 
     private func entry(_ tensor: String) throws(SafetensorsError) -> SafetensorsHeader.Entry {

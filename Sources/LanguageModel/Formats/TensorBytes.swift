@@ -1,13 +1,5 @@
 import Foundation
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// Numbers to little-endian bytes and back.
 ///
 /// The one file of `Formats` that reads raw memory.
@@ -37,6 +29,18 @@ enum TensorBytes {
                 floats[i] = HalfPrecision.float(float16: UInt16(littleEndian: bits))
             }
         }
+    }
+
+    /// An array that `fill` writes through a span; an array lends one by itself only from macOS 26 on.
+    static func floats<Failure: Error>(
+        count: Int, fill: (inout MutableSpan<Float>) throws(Failure) -> Void
+    ) throws(Failure) -> [Float] {
+        var floats = [Float](repeating: 0, count: count)
+        try unsafe floats.withUnsafeMutableBufferPointer { buffer throws(Failure) in
+            var span = unsafe MutableSpan(_unsafeElements: buffer)
+            try fill(&span)
+        }
+        return floats
     }
 
     /// The bytes of a file, which are read when they are asked for.

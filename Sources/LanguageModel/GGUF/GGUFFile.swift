@@ -116,9 +116,7 @@ struct GGUFFile: Sendable {
 
     /// All numbers of a tensor.
     func floats(_ tensor: Tensor) -> [Float] {
-        var floats = [Float](repeating: 0, count: tensor.count), span = floats.mutableSpan
-        read(tensor, into: &span)
-        return floats
+        TensorBytes.floats(count: tensor.count) { read(tensor, into: &$0) }
     }
 
     /// Whether two tensors are stored as the same bytes.

@@ -1,14 +1,9 @@
 import Composition
 import Foundation
+import Platform
 import Subprocess
 import Synchronization
 import Texts
-
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
 
 /// A run in a child process of the lowest priority, which ends if the server does.
 final class ChildRun: BackgroundRun {
@@ -70,7 +65,7 @@ final class ChildRun: BackgroundRun {
         options.processGroupID = 0
         return try await Subprocess.run(
             .path("/usr/bin/env"), arguments: Arguments(command), platformOptions: options, input: .none, output: .sequence,
-            error: .fileDescriptor(FileDescriptor(rawValue: errors.fileDescriptor), closeAfterSpawningProcess: false)
+            error: .fileDescriptor(.init(systemDescriptorOf: errors), closeAfterSpawningProcess: false)
         ) { run in
             _ = try await Subprocess.run(
                 .path("/bin/sh"), arguments: ["-c", watchdog, "watchdog", "\(run.processIdentifier.value)"], platformOptions: options,

@@ -1,14 +1,6 @@
 import Autodidact
 import Foundation
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// An HTTP transport with persistent connections.
 ///
 /// Redirections are not followed, because the key would go with them.

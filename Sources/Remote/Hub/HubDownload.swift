@@ -3,14 +3,6 @@ import Foundation
 import LanguageModel
 import Texts
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// A download of a model from the hub into the cache: its configuration, tokenizer files, chat templates and weights in safetensors.
 ///
 /// An interrupted download resumes, now or at the next call, in any process: a file grows in `blobs/HASH.incomplete`, under the lock that

@@ -1,4 +1,5 @@
 import Foundation
+import Platform
 import SQLiteAccess
 
 /// The SQLite file of a store: opened once, read by many, written by one at a time.
@@ -9,14 +10,17 @@ struct StoreDatabase: Sendable {
     /// The file's path, for errors.
     let path: String
     private let pool: DatabasePool
+    private let system: OperatingSystem
 
     /// Opens or creates the file and brings it to the newest format.
     ///
     /// - Parameters:
     ///   - isExpected: Whether something else in the folder shows that the file must be there.
     ///   - format: The kind of database.
-    init(file: URL, isExpected: Bool, format: StoreFormat = Schema.format) throws(StoreError) {
+    ///   - system: The system whose SQLite decides what a commit needs to be durable.
+    init(file: URL, isExpected: Bool, format: StoreFormat = Schema.format, system: OperatingSystem = .current) throws(StoreError) {
         path = file.path
+        self.system = system
         do {
             try Self.inspect(file, isExpected: isExpected, format: format)
             pool = try DatabasePool(path: path, patience: Self.patience)
@@ -37,6 +41,7 @@ struct StoreDatabase: Sendable {
                 try Self.settle(db)
             }
             try pool.writeWithoutTransaction(format.migrate)
+            try flushDrive()
         } catch {
             throw StoreError(error, action: "open", file: path)
         }
@@ -54,7 +59,9 @@ struct StoreDatabase: Sendable {
     /// One transaction: committed and durable when this returns, rolled back when it throws.
     func write<T>(_ action: String, _ body: (Database) throws -> T) throws(StoreError) -> T {
         do {
-            return try pool.write(body)
+            let result = try pool.write(body)
+            try flushDrive()
+            return result
         } catch {
             throw StoreError(error, action: action, file: path)
         }
@@ -85,6 +92,14 @@ struct StoreDatabase: Sendable {
     static func checkVersion(_ version: String) throws(StoreError) {
         let numbers = version.split(separator: ".").compactMap { Int($0) }
         if numbers.lexicographicallyPrecedes(Schema.leastSQLite) { throw .oldSQLite(found: version) }
+    }
+
+    /// Empties the drive's cache on macOS, where the system's SQLite takes `fullfsync` for a barrier that orders writes but does not wait.
+    ///
+    /// It synchronises the folder, because closing a descriptor of the database would release SQLite's locks.
+    private func flushDrive() throws(DiskError) {
+        guard system == .macOS else { return }
+        try AtomicFile.synchronizeFolder(URL(fileURLWithPath: path).resolvingSymlinksInPath().deletingLastPathComponent())
     }
 
     /// How long to wait for another process, which may be writing large weights.

@@ -1,13 +1,6 @@
 public import Autodidact
 import Foundation
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import Platform
 
 /// An open file, closed when it goes out of scope and never inherited by a child process.
 ///
@@ -127,10 +120,11 @@ struct FileStatus {
 enum StoreLocation {
     /// The type of the network file system that a folder is on, or would be on; nil for a local one.
     static func networkFileSystem(of folder: URL) -> String? {
-        // Without a list of mounts the folder counts as local; setting up the log is then the test.
-        guard let mounts = try? String(contentsOfFile: "/proc/self/mountinfo", encoding: .utf8) else { return nil }
         var place = folder.standardizedFileURL
         while !FileManager.default.fileExists(atPath: place.path), place.path != "/" { place.deleteLastPathComponent() }
+        if let type = MountedVolume.networkType(of: place) { return type }
+        // Without a list of mounts the folder counts as local; setting up the log is then the test.
+        guard let mounts = try? String(contentsOfFile: "/proc/self/mountinfo", encoding: .utf8) else { return nil }
         return networkFileSystem(of: place.resolvingSymlinksInPath().path, mounts: mounts)
     }
 

@@ -1,14 +1,6 @@
 import Autodidact
 import Foundation
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The lock for writing a run, which the system releases when its process ends in any way.
 final class RunLock: Sendable {
     private let descriptor: FileDescriptor

@@ -3,14 +3,6 @@ public import Foundation
 
 public import struct Foundation.Data
 
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
-
 /// The real disk of this machine.
 ///
 /// An operation is durable once it has returned.

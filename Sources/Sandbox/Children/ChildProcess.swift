@@ -1,19 +1,6 @@
 import Foundation
+import Platform
 import Subprocess
-
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#else
-    import Darwin
-#endif
 
 /// A child process, from its start to its end; stopping it kills it with all its descendants.
 ///
@@ -62,9 +49,9 @@ final class ChildProcess: Sendable {
             var options = PlatformOptions()
             options.createSession = true
             let result = try await Subprocess.run(
-                .path(FilePath(command[0])), arguments: Arguments(Array(command.dropFirst())),
+                .path(.init(systemPath: command[0])), arguments: Arguments(Array(command.dropFirst())),
                 environment: .custom(Dictionary(uniqueKeysWithValues: variables)),
-                workingDirectory: folder.map { FilePath($0) }, platformOptions: options, input: .inputWriter, output: .sequence,
+                workingDirectory: folder.map { .init(systemPath: $0) }, platformOptions: options, input: .inputWriter, output: .sequence,
                 error: .sequence
             ) { execution in
                 let (written, complaints, writer) = (execution.standardOutput, execution.standardError, execution.standardInputWriter)

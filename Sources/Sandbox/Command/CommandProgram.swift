@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Platform
 import Texts
 
 /// The file of a verifier's program, with its content's hash at the beginning of the work.
@@ -139,7 +140,9 @@ private struct ExecutableCheck {
         }
         if causes.isEmpty && !isExecutable { throw .notExecutable(path: path) }
         guard causes.isEmpty else {
-            let edit = "sed -i" + edits.map { " -e '\($0)'" }.joined() + " " + path.shellWord
+            // The edits are in the dialect of GNU sed.
+            let sed = OperatingSystem.current == .macOS ? "brew install gnu-sed && gsed" : "sed"
+            let edit = "\(sed) -i" + edits.map { " -e '\($0)'" }.joined() + " " + path.shellWord
             throw .unfit(
                 path: path, causes: causes + (isExecutable ? [] : ["is not executable"]),
                 command: edit + (isExecutable ? "" : " && " + chmod))

@@ -1,5 +1,6 @@
 public import Autodidact
 import Foundation
+import Platform
 
 /// A sandbox configuration: each call starts a fresh sandbox, and nothing of it is left when it ends.
 ///
@@ -13,7 +14,8 @@ public struct ProgramSandbox: Sendable {
     public let confinement: Confinement
     /// The host name inside, and the last argument of an interpreter: by it the processes of these sandboxes are found from outside.
     let name: String
-    private let tools: SandboxTools
+    /// Linux's tools; nil on macOS, where `GroupKeeper` does their work.
+    private let tools: SandboxTools?
     private let filter: FilterFile?
 
     /// The one descriptor that bubblewrap gets beyond the standard three; it closes it before the program starts.
@@ -25,29 +27,38 @@ public struct ProgramSandbox: Sendable {
     /// - Parameter name: The host name that programs see.
     /// - Throws: `SandboxError` with the package to install or the setting to change.
     public static func confined(name: String = "sandbox") async throws(SandboxError) -> ProgramSandbox {
-        #if os(Linux)
-            let tools = try SandboxTools.find(needsBubblewrap: true)
-            guard let filter = SeccompFilter.native else {
-                throw .floorMissing(reason: "no seccomp filter is known for this processor")
-            }
-            let sandbox = ProgramSandbox(confinement: .sandbox, name: name, tools: tools, filter: try FilterFile(filter))
-            try await sandbox.probe()
-            return sandbox
-        #else
-            throw .unsupportedSystem
-        #endif
+        try await confined(name: name, on: .current)
+    }
+
+    /// The same on a given system.
+    static func confined(name: String, on system: OperatingSystem) async throws(SandboxError) -> ProgramSandbox {
+        guard system == .linux else { throw .unsupportedSystem }
+        let tools = try SandboxTools.find(needsBubblewrap: true)
+        guard let filter = SeccompFilter.native else {
+            throw .floorMissing(reason: "no seccomp filter is known for this processor")
+        }
+        let sandbox = ProgramSandbox(confinement: .sandbox, name: name, tools: tools, filter: try FilterFile(filter))
+        try await sandbox.probe(tools)
+        return sandbox
     }
 
     /// No sandbox: limits on processor time, memory, files and output, the clock, and for root the uid; a caller that chooses this records
     /// it.
     ///
     /// A program's descendants end with it (`ProgramKeeper`), unless it kills its keepers, or has a service of the machine start it.
+    /// On macOS only its process group ends with it, and its memory is not limited (`GroupKeeper`).
     /// - Throws: `SandboxError` if a tool is missing.
     public static func unconfined(name: String = "sandbox") throws(SandboxError) -> ProgramSandbox {
+        try unconfined(name: name, on: .current)
+    }
+
+    /// The same on a given system.
+    static func unconfined(name: String, on system: OperatingSystem) throws(SandboxError) -> ProgramSandbox {
         guard FileManager.default.isExecutableFile(atPath: PythonRunner.interpreter) else {
             throw .toolMissing(PythonRunner.interpreter, package: "python3")
         }
-        return ProgramSandbox(confinement: .none, name: name, tools: try SandboxTools.find(needsBubblewrap: false), filter: nil)
+        let tools = system == .linux ? try SandboxTools.find(needsBubblewrap: false) : nil
+        return ProgramSandbox(confinement: .none, name: name, tools: tools, filter: nil)
     }
 
     /// Runs one program to its end and returns its exit status and output.
@@ -69,21 +80,24 @@ public struct ProgramSandbox: Sendable {
 
     /// Starts a command, which may wait for its program as long as it likes: the clock begins with `result(within:)`.
     func start(_ command: [String], limits: SandboxLimits) -> ChildProcess {
+        let (output, errors) = (OutputBuffer(limit: limits.output), OutputBuffer(limit: limits.output))
+        guard let tools else {
+            return ChildProcess(GroupKeeper.command(command, limits: limits), hold: .keeper, output: output, errors: errors)
+        }
         let limited = [tools.prlimit] + limits.prlimitArguments(confinement) + ["--"] + command
         // Linux forgets at a change of user that a program is to die with its parent, so that is asked for again.
         let other = ["--reuid=\(Self.nobody)", "--regid=\(Self.nobody)", "--clear-groups", "--pdeathsig=KILL", "--"]
         let asNobody = tools.isRoot ? [tools.setpriv] + other : []
-        let (output, errors) = (OutputBuffer(limit: limits.output), OutputBuffer(limit: limits.output))
         guard confinement == .sandbox else {
             return ChildProcess(ProgramKeeper.command(asNobody + limited), hold: .keeper, output: output, errors: errors)
         }
         // A shell opens the filter, because only the standard descriptors are handed down.
         let opening = ["/bin/sh", "-c", "exec \(Self.filterDescriptor)<\"$0\"; exec \"$@\"", filter?.path ?? "/dev/null"]
-        let bubblewrap = [tools.bubblewrap] + walls(limits) + ["--"]
+        let bubblewrap = [tools.bubblewrap] + walls(limits, tools: tools) + ["--"]
         return ChildProcess(opening + asNobody + bubblewrap + limited, hold: .namespace, output: output, errors: errors)
     }
 
-    private func walls(_ limits: SandboxLimits) -> [String] {
+    private func walls(_ limits: SandboxLimits, tools: SandboxTools) -> [String] {
         let namespaces = [
             "--unshare-user", "--disable-userns", "--unshare-pid", "--unshare-net", "--unshare-ipc", "--unshare-uts",
             "--unshare-cgroup-try", "--cap-drop", "ALL", "--hostname", name,
@@ -99,7 +113,7 @@ public struct ProgramSandbox: Sendable {
     }
 
     /// Tries forbidden operations once, so that a kernel that allows them is detected before any program runs.
-    private func probe() async throws(SandboxError) {
+    private func probe(_ tools: SandboxTools) async throws(SandboxError) {
         var limits = SandboxLimits()
         limits.processes = 4
         limits.output = 4096
@@ -108,7 +122,7 @@ public struct ProgramSandbox: Sendable {
             result = try await run(["/bin/sh", "-c", Self.probe], limits: limits)
         } catch {
             guard case .startFailed(let reason) = error else { throw error }
-            throw await refusal(reason)
+            throw await refusal(reason, tools: tools)
         }
         guard result.ending == .exited(0), result.output == "held\n" else {
             throw .floorMissing(
@@ -117,7 +131,7 @@ public struct ProgramSandbox: Sendable {
     }
 
     /// The error for a bubblewrap that made no sandbox, with the causes that its own message omits.
-    private func refusal(_ reason: String) async -> SandboxError {
+    private func refusal(_ reason: String, tools: SandboxTools) async -> SandboxError {
         let asking = ChildProcess(
             [tools.bubblewrap, "--version"], hold: .group, output: OutputBuffer(limit: 4096), errors: OutputBuffer(limit: 4096))
         let version = await asking.result(within: .seconds(10)).output.trimmingCharacters(in: .whitespacesAndNewlines)

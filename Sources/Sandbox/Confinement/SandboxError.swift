@@ -36,7 +36,8 @@ public enum SandboxError: Error, Hashable, Sendable, CustomStringConvertible {
         case .toolMissing(let tool, let package):
             "'\(tool)', which running programs needs, is not installed: run 'apt-get install \(package)'"
         case .unsupportedSystem:
-            "programs that a model wrote can be confined on Linux only: run there, or accept the risk with --unsafe-exec"
+            "programs that a model wrote can be confined on Linux only: run there, or accept the risk with --unsafe-exec, "
+                + "which on macOS does not limit their memory"
         case .startFailed(let reason):
             "no sandbox could be started (\(reason)): look at 'autodidact doctor', and at memory and processes of this machine"
         }

@@ -10,7 +10,7 @@ public struct SandboxLimits: Sendable, Hashable, Codable {
     public var wallClock: Duration
     /// Processor time of one process, in whole seconds; rounded up.
     public var processorTime: Duration
-    /// Address space of one process, in bytes.
+    /// Address space of one process, in bytes; macOS cannot limit it.
     public var memory: Int
     /// Processes and threads at once, with the two that the sandbox itself needs; at least 3.
     public var processes: Int
@@ -50,7 +50,7 @@ public struct SandboxLimits: Sendable, Hashable, Codable {
     }
 
     /// Whole seconds of processor time, at least 1.
-    private var seconds: Int64 {
+    var seconds: Int64 {
         max(1, processorTime.components.seconds + (processorTime.components.attoseconds > 0 ? 1 : 0))
     }
 }

@@ -1,10 +1,5 @@
 import Foundation
-
-#if canImport(System)
-    import System
-#else
-    import SystemPackage
-#endif
+import Platform
 
 /// The system calls that no program in a sandbox may make, as a seccomp filter in classic BPF.
 ///
@@ -17,13 +12,11 @@ struct SeccompFilter: Sendable {
 
     /// The filter for the processor that this program was built for; nil if its numbers are not known.
     static let native: SeccompFilter? = {
-        #if arch(x86_64)
-            SeccompFilter(architecture: 0xC000_003E, refused: x86)
-        #elseif arch(arm64)
-            SeccompFilter(architecture: 0xC000_00B7, refused: arm)
-        #else
-            nil
-        #endif
+        switch ProcessorArchitecture.current {
+        case .amd64: SeccompFilter(architecture: 0xC000_003E, refused: x86)
+        case .arm64: SeccompFilter(architecture: 0xC000_00B7, refused: arm)
+        case nil: nil
+        }
     }()
 
     init(architecture: UInt32, refused: [UInt32]) {
@@ -81,26 +74,20 @@ struct SeccompFilter: Sendable {
 
 /// A system-call filter in a file without a name, which a starting sandbox opens through this process.
 final class FilterFile: Sendable {
-    private let descriptor: FileDescriptor
+    private let file: FileHandle
 
     /// A file that vanishes with this process or this value, whichever ends first.
     init(_ filter: SeccompFilter) throws(SandboxError) {
         let path = FileManager.default.temporaryDirectory.appendingPathComponent("autodidact-filter-\(UUID().uuidString)").path
         do {
-            descriptor = try FileDescriptor.open(
-                FilePath(path), .readWrite, options: [.create, .exclusiveCreate, .closeOnExec], permissions: [.ownerReadWrite])
+            file = try FileHandle.creatingPrivateFile(at: path)
             try FileManager.default.removeItem(atPath: path)
-            try descriptor.writeAll(filter.bytes)
+            try file.write(contentsOf: filter.bytes)
         } catch {
             throw .startFailed(reason: "cannot write the system-call filter to \(path): \(error)")
         }
     }
 
-    deinit {
-        // Nothing was written since it was filled, so there is nothing that closing could lose.
-        try? descriptor.close()
-    }
-
     /// The path at which another process of the same user opens the file from its beginning.
-    var path: String { "/proc/\(ProcessInfo.processInfo.processIdentifier)/fd/\(descriptor.rawValue)" }
+    var path: String { "/proc/\(ProcessInfo.processInfo.processIdentifier)/fd/\(file.fileDescriptor)" }
 }

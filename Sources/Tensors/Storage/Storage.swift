@@ -1,10 +1,5 @@
 import CKernels
-
-#if canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
+import Platform
 
 /// Contiguous fp32 memory, aligned to a cache line, owned by this object.
 ///
@@ -44,10 +39,7 @@ import CKernels
         let bytes = max(count, 1) * MemoryLayout<Float>.stride
         let isLarge = isFilled && bytes >= hugePage
         let memory = UnsafeMutableRawPointer.allocate(byteCount: bytes, alignment: isLarge ? hugePage : 64)
-        #if os(Linux)
-            // Fewer page faults and TLB misses; if the system declines, nothing is lost.
-            if isLarge { _ = unsafe madvise(memory, bytes, MADV_HUGEPAGE) }
-        #endif
+        if isLarge { unsafe SystemMemory.adviseHugePages(memory, bytes: bytes) }
         return unsafe memory.bindMemory(to: Float.self, capacity: max(count, 1))
     }
 

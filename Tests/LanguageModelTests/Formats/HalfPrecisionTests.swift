@@ -25,15 +25,16 @@ struct HalfPrecisionTests {
         #expect(HalfPrecision.bfloat16(Float(bitPattern: float)) == expected)
     }
 
-    #if !(os(macOS) && arch(x86_64))
-        @Test("every half has the value that the hardware gives it")
-        func everyHalf() {
-            let different = (0...UInt16.max).filter { bits in
-                let expected = Float(Float16(bitPattern: bits))
-                let value = HalfPrecision.float(float16: bits)
-                return expected.isNaN ? !value.isNaN : value.bitPattern != expected.bitPattern
-            }
-            #expect(different.isEmpty)
+    @Test("every half has the value that IEEE 754 defines")
+    func everyHalf() {
+        let different = (0...UInt16.max).filter { bits in
+            let exponent = Int(bits >> 10 & 31), fraction = Double(bits & 1023) / 1024
+            let finite = Double(sign: .plus, exponent: max(exponent, 1) - 15, significand: exponent == 0 ? fraction : 1 + fraction)
+            let magnitude: Float = exponent < 31 ? Float(finite) : fraction == 0 ? .infinity : .nan
+            let expected = bits >> 15 == 1 ? -magnitude : magnitude
+            let value = HalfPrecision.float(float16: bits)
+            return expected.isNaN ? !value.isNaN : value.bitPattern != expected.bitPattern
         }
-    #endif
+        #expect(different.isEmpty)
+    }
 }

@@ -23,9 +23,7 @@ struct SafetensorsCollectionTests {
         #expect(try collection.floats("b") == [2])
         #expect(try collection.info("c").shape == [2])
         #expect(collection.metadata == ["format": "pt"])
-        var floats: [Float] = [0, 0]
-        var span = floats.mutableSpan
-        try collection.read("c", into: &span)
+        let floats = try TensorBytes.floats(count: 2) { try collection.read("c", into: &$0) }
         #expect(floats == [3, 4])
         #expect(throws: SafetensorsError.self) { try collection.floats("d") }
     }

@@ -64,9 +64,7 @@ struct SafetensorsFileTests {
         try SafetensorsWriter.write(tensors: [("old", [1], [1])], to: url)
         try SafetensorsWriter.write(tensors: tensors, to: url)
         let file = try SafetensorsFile(url)
-        var floats = [Float](repeating: 0, count: 6)
-        var span = floats.mutableSpan
-        try file.read("model.b", into: &span)
+        let floats = try TensorBytes.floats(count: 6) { try file.read("model.b", into: &$0) }
         #expect(floats == tensors[0].floats)
         #expect(try FileManager.default.contentsOfDirectory(atPath: folder.url.path) == ["w.safetensors"])
     }

@@ -1,14 +1,7 @@
+import Foundation
 import Testing
 
 @testable import Remote
-
-#if canImport(Darwin)
-    import Darwin
-#elseif canImport(Glibc)
-    import Glibc
-#elseif canImport(Musl)
-    import Musl
-#endif
 
 @Suite("Why a connection fails")
 struct WebFailureTests {

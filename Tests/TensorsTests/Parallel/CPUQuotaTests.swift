@@ -1,3 +1,4 @@
+import Platform
 import Tensors
 import Testing
 
@@ -57,10 +58,8 @@ struct CPUQuotaTests {
         #expect(Self.cores(memberships: "0::/../other\n", mounts: Self.version2, files: files) == nil)
     }
 
-    #if os(Linux)
-        @Test("files of /proc are read whole, although their size is given as 0")
-        func procFiles() {
-            #expect(CPUQuota.text(at: "/proc/self/status")?.contains("Cpus_allowed_list") == true)
-        }
-    #endif
+    @Test("files of /proc are read whole, although their size is given as 0", .enabled(if: OperatingSystem.current == .linux))
+    func procFiles() {
+        #expect(CPUQuota.text(at: "/proc/self/status")?.contains("Cpus_allowed_list") == true)
+    }
 }
