@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Platform
 import Subprocess
 import Testing
 
@@ -33,7 +34,7 @@ struct LocalServer: Sendable {
     /// The whole answer to one request, with its head; empty where nobody listens.
     func answer(_ path: String, _ method: String? = nil, body: String? = nil, token: String? = nil) async throws -> String {
         let result = try await Subprocess.run(
-            .path("/bin/bash"),
+            .path(.init(systemPath: "/bin/bash")),
             arguments: [
                 "-c", "exec 3<>/dev/tcp/127.0.0.1/\(port) || exit 0; printf '%s' \"$1\" >&3; cat <&3", "bash",
                 request(path, method, body: body, token: token),

@@ -1,4 +1,5 @@
 import Foundation
+import Platform
 import Subprocess
 import Testing
 
@@ -15,7 +16,7 @@ extension CommandLineTests {
             let request = "GET \(path) HTTP/1.1\\r\\nHost: localhost\\r\\n\(authorization)Connection: close\\r\\n\\r\\n"
             let script = "exec 3<>/dev/tcp/127.0.0.1/\(port) || exit 0; printf '\(request)' >&3; cat <&3"
             let result = try await Subprocess.run(
-                .path("/bin/bash"), arguments: ["-c", script], output: .string(limit: 1 << 20), error: .discarded)
+                .path(.init(systemPath: "/bin/bash")), arguments: ["-c", script], output: .string(limit: 1 << 20), error: .discarded)
             return result.standardOutput
         }
 

@@ -64,11 +64,13 @@ final class ChildRun: BackgroundRun {
         var options = PlatformOptions()
         options.processGroupID = 0
         return try await Subprocess.run(
-            .path("/usr/bin/env"), arguments: Arguments(command), platformOptions: options, input: .none, output: .sequence,
+            .path(.init(systemPath: "/usr/bin/env")), arguments: Arguments(command), platformOptions: options, input: .none,
+            output: .sequence,
             error: .fileDescriptor(.init(systemDescriptorOf: errors), closeAfterSpawningProcess: false)
         ) { run in
             _ = try await Subprocess.run(
-                .path("/bin/sh"), arguments: ["-c", watchdog, "watchdog", "\(run.processIdentifier.value)"], platformOptions: options,
+                .path(.init(systemPath: "/bin/sh")), arguments: ["-c", watchdog, "watchdog", "\(run.processIdentifier.value)"],
+                platformOptions: options,
                 input: .inputWriter, output: .discarded, error: .discarded
             ) { watchdog in
                 signals.connect(to: run)

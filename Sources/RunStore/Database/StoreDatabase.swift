@@ -97,7 +97,7 @@ struct StoreDatabase: Sendable {
     /// Empties the drive's cache on macOS, where the system's SQLite takes `fullfsync` for a barrier that orders writes but does not wait.
     ///
     /// It synchronises the folder, because closing a descriptor of the database would release SQLite's locks.
-    private func flushDrive() throws(DiskError) {
+    private func flushDrive() throws {
         guard system == .macOS else { return }
         try AtomicFile.synchronizeFolder(URL(fileURLWithPath: path).resolvingSymlinksInPath().deletingLastPathComponent())
     }
