@@ -1,6 +1,7 @@
 public import Autodidact
 public import Foundation
 import Synchronization
+import Texts
 
 /// A writer of a run's metrics as a TensorBoard event file.
 ///
@@ -21,8 +22,8 @@ public final class TensorBoardLog: Sendable {
         self.write = write
         let (version, sessionLog, status, start) = (3, 7, 1, 1)
         write(
-            Self.record(step: 0, time: time, Protobuf.field(version, bytes: Array("brain.Event:2".utf8)))
-                + Self.record(step: 0, time: time, Protobuf.field(sessionLog, bytes: Protobuf.field(status, integer: start))))
+            Self.record(step: 0, time: time) { $0.add(version, text: "brain.Event:2") }
+                + Self.record(step: 0, time: time) { event in event.add(sessionLog) { $0.add(status, integer: start) } })
     }
 
     /// The name by which TensorBoard recognises an event file; files of one folder are read in the order of their names.
@@ -76,11 +77,14 @@ public final class TensorBoardLog: Sendable {
     /// Adds scalars by their tags.
     public func add(_ scalars: [String: Double], step: Int, time: Double) {
         let (summary, value, tag, simpleValue) = (5, 1, 1, 2)
-        let values = scalars.sorted { $0.key < $1.key }.flatMap {
-            Protobuf.field(
-                value, bytes: Protobuf.field(tag, bytes: Array($0.key.utf8)) + Protobuf.field(simpleValue, float: Float($0.value)))
+        var values = ProtobufWriter()
+        for scalar in scalars.sorted(by: { $0.key < $1.key }) {
+            values.add(value) {
+                $0.add(tag, text: scalar.key)
+                $0.add(simpleValue, float: Float(scalar.value))
+            }
         }
-        write(Self.record(step: step, time: time, Protobuf.field(summary, bytes: values)))
+        write(Self.record(step: step, time: time) { $0.add(summary, bytes: values.bytes) })
     }
 
     private static func scalars(of result: EvaluationResult, under group: String) -> [String: Double] {
@@ -94,10 +98,13 @@ public final class TensorBoardLog: Sendable {
     }
 
     /// One `Event` message in the framing of TFRecord files: length, checksum, message, checksum.
-    private static func record(step: Int, time: Double, _ content: [UInt8]) -> Data {
-        let event = Protobuf.field(1, double: time) + Protobuf.field(2, integer: step) + content
-        let length = Protobuf.fixed(UInt64(event.count))
-        return Data(length + Protobuf.fixed(maskedChecksum(length)) + event + Protobuf.fixed(maskedChecksum(event)))
+    private static func record(step: Int, time: Double, content: (inout ProtobufWriter) -> Void) -> Data {
+        var event = ProtobufWriter()
+        event.add(1, double: time)
+        event.add(2, explicit: step)
+        content(&event)
+        let length = ProtobufWriter.packed([UInt64(event.bytes.count)])
+        return Data([length, event.bytes].flatMap { $0 + ProtobufWriter.packed([maskedChecksum($0)]) })
     }
 
     /// CRC-32C, rotated and offset as TFRecord files store it.
@@ -108,26 +115,5 @@ public final class TensorBoardLog: Sendable {
             for _ in 0..<8 { sum = sum >> 1 ^ (sum & 1 == 0 ? 0 : 0x82F6_3B78) }
         }
         return (~sum >> 15 | ~sum << 17) &+ 0xA282_EAD8
-    }
-}
-
-/// Fields in the wire format of Protocol Buffers.
-private enum Protobuf {
-    static func field(_ number: Int, integer: Int) -> [UInt8] { varint(number << 3) + varint(integer) }
-    static func field(_ number: Int, double: Double) -> [UInt8] { varint(number << 3 | 1) + fixed(double.bitPattern) }
-    static func field(_ number: Int, bytes: [UInt8]) -> [UInt8] { varint(number << 3 | 2) + varint(bytes.count) + bytes }
-    static func field(_ number: Int, float: Float) -> [UInt8] { varint(number << 3 | 5) + fixed(float.bitPattern) }
-
-    static func fixed<Number: FixedWidthInteger>(_ number: Number) -> [UInt8] {
-        (0..<Number.bitWidth / 8).map { UInt8(truncatingIfNeeded: number >> (8 * $0)) }
-    }
-
-    private static func varint(_ number: Int) -> [UInt8] {
-        var (rest, bytes) = (UInt64(truncatingIfNeeded: number), [UInt8]())
-        while rest >= 0x80 {
-            bytes.append(UInt8(truncatingIfNeeded: rest) | 0x80)
-            rest >>= 7
-        }
-        return bytes + [UInt8(rest)]
     }
 }

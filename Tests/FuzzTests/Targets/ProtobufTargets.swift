@@ -1,6 +1,7 @@
 import Autodidact
 import Foundation
 import TestSupport
+import Texts
 
 @testable import Remote
 

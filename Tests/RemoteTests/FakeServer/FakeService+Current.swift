@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Texts
 
 @testable import Remote
 

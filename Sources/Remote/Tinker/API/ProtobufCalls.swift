@@ -1,5 +1,6 @@
 import Autodidact
 import Foundation
+import Texts
 
 // Passes and samples in the protobuf forms of the Tinker SDK 0.43. Field numbers are those of its `tinker_public.proto`.
 
