@@ -16,7 +16,7 @@ package struct BERT: Sendable {
         }
     }
 
-    let architecture: BERTArchitecture
+    package let architecture: BERTArchitecture
     /// All weights but the tables of embeddings.
     package let parameters: Parameters
     /// The tables of embeddings, which never learn: most of their rows would get no gradient.
@@ -25,6 +25,9 @@ package struct BERT: Sendable {
 
     /// The width of a hidden state.
     package var width: Int { architecture.width }
+
+    /// The row of MPNet's `relative_attention_bias` for each distance from a query to a key; the middle one is for distance 0.
+    package static var distanceBuckets: [Int32] { BERTNetwork.buckets }
 
     /// Reads the weights.
     ///
@@ -92,6 +95,12 @@ package struct BERT: Sendable {
             guard index < arrays.count else { return Array(head[index - arrays.count].floats[range]) }
             return arrays[index].owner.values(of: arrays[index].array.name, in: range)
         }
+    }
+
+    /// The array that has this name in a checkpoint of BERT or ModernBERT without a head; it must exist.
+    package func array(named name: String) -> (shape: [Int], floats: [Float]) {
+        guard let (array, owner) = arrays.first(where: { $0.array.name == name }) else { preconditionFailure("no array \(name)") }
+        return (array.shape, owner.values(of: name, in: 0..<array.count))
     }
 
     /// Returns the last hidden states [T, C] of sequences of tokens, end to end.

@@ -1,7 +1,7 @@
 import LanguageModel
 
 /// The sizes of a model of the BERT family, from its `config.json`.
-struct BERTArchitecture: Sendable, Hashable, Decodable {
+package struct BERTArchitecture: Sendable, Hashable, Decodable {
     private enum Key: String, CodingKey {
         case type = "model_type"
         case activation = "hidden_act"
@@ -25,7 +25,7 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
     }
 
     /// A `model_type`.
-    enum Family: String {
+    package enum Family: String {
         case bert
         /// It has no token types, and other names for its fields and arrays (arXiv:1910.01108).
         case distilbert
@@ -48,24 +48,24 @@ struct BERTArchitecture: Sendable, Hashable, Decodable {
         }
     }
 
-    let family: Family
+    package let family: Family
     let vocabulary: Int
-    let width: Int
+    package let width: Int
     /// The width of the feed-forward layers.
-    let innerWidth: Int
-    let layers: Int
-    let heads: Int
+    package let innerWidth: Int
+    package let layers: Int
+    package let heads: Int
     /// The most tokens of a sequence.
     let positions: Int
     /// The row of the position embeddings that belongs to a sequence's first token.
-    let firstPosition: Int
-    let tokenTypes: Int
-    let epsilon: Float
+    package let firstPosition: Int
+    package let tokenTypes: Int
+    package let epsilon: Float
     /// Nil unless the family is ModernBERT.
-    let modern: ModernBERTSettings?
+    package let modern: ModernBERTSettings?
 
     /// Reads the fields; absent ones have the defaults of the family's configuration in transformers.
-    init(from decoder: any Decoder) throws {
+    package init(from decoder: any Decoder) throws {
         let fields = try ConfigurationFields(decoder, keyedBy: Key.self)
         func require(_ key: Key, _ found: String?, toBe supported: String) throws {
             guard let found, found != supported else { return }

@@ -32,7 +32,7 @@ struct BERTNetwork: EncoderNetwork {
     private static let longestDistance = 128
 
     /// The bucket of each distance from a query to a key, as in T5 (arXiv:1910.10683): short ones have their own, long ones share.
-    private static let buckets: [Int32] = (-longestDistance...longestDistance).map { (distance: Int) -> Int32 in
+    static let buckets: [Int32] = (-longestDistance...longestDistance).map { (distance: Int) -> Int32 in
         let half = bucketCount / 2
         let exact = half / 2
         let side = distance > 0 ? half : 0

@@ -13,6 +13,9 @@ package struct EncoderCheckpoint: Sendable {
     /// Whether a text's vector is the hidden state of its first token, and not the mean of all.
     package var poolsFirstToken: Bool { configuration.pooling == .cls }
 
+    /// The most tokens of a window over words.
+    var wordContext: Int { min(configuration.architecture.positions, 512) }
+
     /// Reads a folder of sentence-transformers or of transformers.
     ///
     /// - Throws: `EncoderError`, `ConfigurationError`, `TokenizerError` or `SafetensorsError`.
@@ -87,7 +90,7 @@ package struct EncoderCheckpoint: Sendable {
     package func windows(over words: [String], question: String?) -> (
         inputs: [BERT.Input], positions: [ClosedRange<Int>], isTruncated: Bool
     ) {
-        let context = min(configuration.architecture.positions, 512)
+        let context = wordContext
         let asked = question.map { tokenizer.tokens(of: $0, most: context / 4, lowercasing: configuration.lowercases) }
         let text = tokenizer.tokens(ofWords: words, most: context / 4, lowercasing: configuration.lowercases)
         let first = asked?.ids

@@ -92,6 +92,11 @@ struct EncoderTokenizer: Sendable {
     /// The number of special tokens around and within a pair.
     var pairSpecialCount: Int { specialCount + pair.separators.count }
 
+    /// The special tokens before, between and after the texts of a pair, and the token type of the second text.
+    var frame: (before: [Int32], between: [Int32], after: [Int32], secondType: Int32) {
+        (framing.before, pair.separators, framing.after, pair.secondType)
+    }
+
     /// Puts the special tokens around a text, or around a pair that ends with it, and returns the position of that text too.
     func framed(_ text: some Collection<Int32>, after first: [Int32]? = nil) -> (input: BERT.Input, start: Int) {
         var input = BERT.Input()

@@ -2,7 +2,7 @@ import Foundation
 import LanguageModel
 
 /// The fields of a `config.json` that only ModernBERT has, in the form of transformers 4 or 5.
-struct ModernBERTSettings: Sendable, Hashable {
+package struct ModernBERTSettings: Sendable, Hashable {
     private enum Key: String, CodingKey {
         case activation = "hidden_activation"
         case normBias = "norm_bias"
@@ -30,12 +30,12 @@ struct ModernBERTSettings: Sendable, Hashable {
     }
 
     /// The width of the sliding window, which has the query at its centre.
-    let window: Int
+    package let window: Int
     /// Every layer whose index is a multiple of this attends over the whole sequence.
-    let globalInterval: Int
+    package let globalInterval: Int
     /// The bases of the rotary frequencies in those layers and in the others.
-    let globalTheta: Double
-    let localTheta: Double
+    package let globalTheta: Double
+    package let localTheta: Double
     /// The id of the padding token, which transformers needs.
     private let padding: Int?
 
