@@ -57,6 +57,8 @@ extension EncoderWithHead: Member {
     func write(to folder: URL, names: [String]) throws {
         try features.checkpoint.save(with: head, for: features.input, names: names, to: folder)
     }
+
+    func onnx(in space: OutputSpace) throws -> ONNXMember { try ONNXMember(features, head: head) }
 }
 
 extension OutputSpace {

@@ -43,6 +43,9 @@ protocol Member: Sendable {
 
     /// Writes the model, whose logits have these names, into a folder that exists; its weights go into `model.safetensors`.
     func write(to folder: URL, names: [String]) throws
+
+    /// The model as an ONNX graph, with the way in which a row becomes its inputs.
+    func onnx(in space: OutputSpace) throws -> ONNXMember
 }
 
 extension Member {

@@ -84,6 +84,13 @@ extension WordModel: ArrayMember {
 
     var arrays: [String: [Float]] { classifier.arrays }
 
+    func onnx(in space: OutputSpace) -> ONNXMember {
+        let arrays = arrays
+        return ONNXMember(features: arrays, analyzer: Self.analyzer(for: space), table: "weight", width: space.width) { graph, sums in
+            graph.node("Add", sums, graph.constant(arrays["bias", default: []], shape: [space.width], named: "bias"))
+        }
+    }
+
     func logits(of examples: [Example], in space: OutputSpace, cores: Cores) -> Output {
         (examples.map(logits(of:)), Set(examples.indices.filter { cuts(examples[$0]) }), nil)
     }

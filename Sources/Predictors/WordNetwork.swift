@@ -143,6 +143,11 @@ extension WordNetwork: ArrayMember {
         return arrays
     }
 
+    func onnx(in space: OutputSpace) -> ONNXMember {
+        ONNXMember(
+            features: arrays, analyzer: .wholeNgrams, table: Self.tableName, width: perceptron.width, head: perceptron.logits(in:of:))
+    }
+
     init?(arrays: [String: [Float]], space: OutputSpace) {
         guard Self.kinds.contains(space.kind) else { return nil }
         self.init(arrays: arrays, outputs: space.width)
@@ -169,6 +174,8 @@ private struct Perceptron: Sendable {
     /// In the order of `arrays`.
     private let tensors: [Tensor]
 
+    private static let epsilon: Float = 1e-6
+
     var width: Int { tensors[0].width }
     var outputs: Int { tensors[2].rows }
 
@@ -184,9 +191,16 @@ private struct Perceptron: Sendable {
     }
 
     func logits(of sums: Tensor, on tape: Tape) -> Tensor {
-        let normalized = tape.rmsNorm(sums, gain: Tensor(Array(repeating: 1, count: width), shape: [width]), epsilon: 1e-6)
+        let normalized = tape.rmsNorm(sums, gain: Tensor(Array(repeating: 1, count: width), shape: [width]), epsilon: Self.epsilon)
         let hidden = tape.tanhGELU(tape.adding(bias: tensors[1], to: tape.linear(normalized, tensors[0])))
         return tape.adding(bias: tensors[3], to: tape.linear(hidden, tensors[2]))
+    }
+
+    /// Adds the same layers to a graph.
+    func logits(in graph: ONNXGraph, of sums: String) -> String {
+        let arrays = parameters.namedArrays.map { graph.constant($0.floats, shape: $0.shape, named: $0.name) }
+        let hidden = graph.tanhGELU(graph.linear(graph.rmsNorm(sums, epsilon: Self.epsilon), weight: arrays[0], bias: arrays[1]))
+        return graph.linear(hidden, weight: arrays[2], bias: arrays[3])
     }
 
     /// A copy with its logits multiplied by `gain`; frozen matrices give a row the same bits in any batch.
