@@ -43,6 +43,13 @@ struct ExportCommand: AsyncParsableCommand {
 
     @Option(
         help: ArgumentHelp(
+            "Write the predictor that won an improvement into this new folder, as ONNX graphs with their tokenizers, and with "
+                + "predictor.py, which answers rows with ONNX Runtime.",
+            valueName: "dir"))
+    var onnx: String?
+
+    @Option(
+        help: ArgumentHelp(
             "Write the adapter into this new folder, for PEFT. Load AutoTokenizer and GenerationConfig from this folder too, "
                 + "since PEFT takes those of the base.",
             valueName: "dir"))
@@ -87,7 +94,7 @@ struct ExportCommand: AsyncParsableCommand {
         (request.model, request.adapter, request.gguf, request.precision) = (model, adapter, gguf, ggufType)
         (request.episodes, request.form, request.isUnique, request.tensorBoard) = (episodes, form, unique, tensorboard)
         (request.service, request.settings, request.role, request.notes) = (elsewhere.service, elsewhere.assignments, role, notes)
-        request.problems = problems
+        (request.problems, request.onnx) = (problems, onnx)
         return request
     }
 

@@ -17,6 +17,8 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     public var run: String
     /// The path of a new folder for the model, in the layout of transformers; a predictor that won is in its subfolder `predictor`.
     public var model: String?
+    /// The path of a new folder for the predictor that won, as ONNX graphs with a Python module that runs them.
+    public var onnx: String?
     /// The path of a new folder for the adapter, in the layout of PEFT.
     public var adapter: String?
     /// The path of a new file for the notes of a run that wrote some.
@@ -54,28 +56,31 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     public func run(in store: RunStore, environment: RunEnvironment = RunEnvironment()) async throws -> ExportSummary {
         try validate()
         let found = try role == nil ? store.winner(named: run) : nil
-        guard let winner = found, winner.runID == nil, let model, isForModelAlone else {
-            if found?.isFinished == false, self.model != nil {
+        let graphs = try onnx.map { try ONNXOutput($0, of: found, named: run) }
+        guard let winner = found, winner.runID == nil || model == nil, hasOnlyPredictorOptions else {
+            if found?.isFinished == false, model != nil {
                 environment.notify("note: the predictor of an unfinished improvement is exported only if --model is the sole option")
             }
-            return try await Exporter(self, winner: found, in: store, environment: environment.with(store)).export()
+            return try await Exporter(self, winner: found, onnx: graphs, in: store, environment: environment.with(store)).export()
         }
         try environment.checkKeys(for: [])
-        let output = try StagedOutput(try OutputPath.newFolder(model, for: "--model"))
+        let output = try model.map { try StagedOutput(try OutputPath.newFolder($0, for: "--model")) }
         if let note = winner.note { environment.notify(note) }
         var summary = ExportSummary(nil)
         summary.improvement = winner.improvement
-        summary.model = output.destination.path
-        summary.winner = try winner.export(to: output.url, cores: environment.cores)
+        summary.model = output?.destination.path
+        summary.onnx = graphs?.staged.destination.path
+        let name = try graphs?.write(environment: environment)
+        summary.winner = try output.map { try winner.export(to: $0.url, cores: environment.cores) } ?? name
         try Task.checkCancellation()
-        try StagedOutput.commit([output])
+        try StagedOutput.commit([output, graphs?.staged].compactMap(\.self))
         return summary
     }
 
-    /// Whether it has no option but `model`; all others need a run.
-    private var isForModelAlone: Bool {
+    /// Whether it has no option but `model` and `onnx`; all others need a run.
+    private var hasOnlyPredictorOptions: Bool {
         var bare = ExportRequest(run: run)
-        bare.model = model
+        (bare.model, bare.onnx) = (model, onnx)
         return self == bare
     }
 
@@ -83,7 +88,7 @@ public struct ExportRequest: Sendable, Hashable, Codable {
     package func validate() throws(BadInput) {
         let paths = [
             ("--model", model), ("--adapter", adapter), ("--gguf", gguf), ("--episodes", episodes), ("--tensorboard", tensorBoard),
-            ("--notes", notes), ("--problems", problems),
+            ("--notes", notes), ("--problems", problems), ("--onnx", onnx),
         ]
         var options: [String: String] = [:]
         for case (let option, let path?) in paths {
@@ -94,13 +99,14 @@ public struct ExportRequest: Sendable, Hashable, Codable {
         if form != nil && episodes == nil { throw BadInput("--form needs --episodes, the file to write the episodes to") }
         if isUnique && episodes == nil { throw BadInput("--unique needs --episodes, the file to write the episodes to") }
         if precision != nil && gguf == nil { throw BadInput("--gguf-type needs --gguf, the file to write") }
+        if role != nil && onnx != nil { throw BadInput("--role is for --model DIR and --adapter DIR, not for --onnx") }
         if role != nil, gguf != nil || model == nil && adapter == nil {
             throw BadInput("--role is for --model DIR and --adapter DIR\(gguf == nil ? "; give one of them" : ", not for --gguf")")
         }
         if options.isEmpty {
             throw BadInput(
-                "nothing to export: give --model DIR, --gguf FILE, --adapter DIR, --notes FILE, --problems FILE, --episodes FILE or "
-                    + "--tensorboard DIR")
+                "nothing to export: give --model DIR, --gguf FILE, --onnx DIR, --adapter DIR, --notes FILE, --problems FILE, "
+                    + "--episodes FILE or --tensorboard DIR")
         }
         if let gguf, URL(fileURLWithPath: gguf).pathExtension.lowercased() != "gguf" {
             throw BadInput("--gguf: programs recognise the format by the name; '\(gguf)' must end in .gguf")

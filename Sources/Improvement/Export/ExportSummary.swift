@@ -11,7 +11,7 @@ public struct ExportSummary: Sendable, Encodable {
     public let runID: String
     /// The improvement whose result that run holds; nil for other runs.
     public internal(set) var improvement: String?
-    /// The predictor in the folder of the model, such as `fine-tuned encoder`; nil if there is none.
+    /// The predictor in the folder of the model, or that was exported alone, such as `fine-tuned encoder`; nil if there is none.
     public internal(set) var winner: String?
     /// SHA-256 of the weights of the run's incumbent; empty for a predictor alone.
     public let weightsHash: String
@@ -31,6 +31,8 @@ public struct ExportSummary: Sendable, Encodable {
     public internal(set) var instructionInTemplate: Bool?
     /// The folder of the model.
     public internal(set) var model: String?
+    /// The folder of the predictor's ONNX graphs.
+    public internal(set) var onnx: String?
     /// The folder of the adapter.
     public internal(set) var adapter: String?
     /// The file of the notes.
@@ -98,7 +100,7 @@ public struct ExportSummary: Sendable, Encodable {
 
     private enum CodingKeys: String, CodingKey {
         case runID, weightsHash, gated, confinement, votedBy, isBase, parentRun, instructionInTemplate, model, adapter, usage, gguf
-        case caveats, companion, notes, judge, problems, problemCount, improvement, winner
+        case caveats, companion, notes, judge, problems, problemCount, improvement, winner, onnx
         case tensorBoard = "tensorboard"
     }
 
@@ -117,6 +119,7 @@ public struct ExportSummary: Sendable, Encodable {
         try container.encodeIfPresent(parentRun, forKey: .parentRun)
         try container.encodeIfPresent(instructionInTemplate, forKey: .instructionInTemplate)
         try container.encodeIfPresent(model, forKey: .model)
+        try container.encodeIfPresent(onnx, forKey: .onnx)
         try container.encodeIfPresent(adapter, forKey: .adapter)
         try container.encodeIfPresent(notes, forKey: .notes)
         try container.encodeIfPresent(problems, forKey: .problems)
@@ -132,7 +135,10 @@ public struct ExportSummary: Sendable, Encodable {
     /// The summary for people.
     public var text: String {
         let source = improvement.map { "improvement \($0)" } ?? "run \(runID)"
-        if runID.isEmpty, let winner, let model { return "\(winner) of \(source): \(model)" }
+        let graphs = onnx.map { "\(winner ?? "predictor") of \(source) as ONNX: \($0); its README.md shows how to run it" }
+        if runID.isEmpty, let winner {
+            return [model.map { "\(winner) of \(source): \($0)" }, graphs].compactMap(\.self).joined(separator: "\n")
+        }
         let winnerNote = winner.map { "note: the folder also holds the \($0), which won; apply, eval and serve answer with that" }
         let owner = (companion.map { "the \($0.role) of " } ?? "") + source
         let paths = [
@@ -147,7 +153,7 @@ public struct ExportSummary: Sendable, Encodable {
             confinement == Confinement.none ? "run \(runID) was not confined: programs that the model wrote ran without a sandbox" : nil,
             votedBy.map { "run \(runID): " + VotedAnswers.sentence(by: $0) },
         ]
-        let lines: [String?] = paths + [winnerNote, baseNote] + judgeLines + usageLines + (data?.lines(of: runID) ?? []) + caveats
+        let lines: [String?] = paths + [graphs, winnerNote, baseNote] + judgeLines + usageLines + (data?.lines(of: runID) ?? []) + caveats
         return (lines.compactMap(\.self) + (self.caveats ?? []).map { "run \(runID): \($0)" }).joined(separator: "\n")
     }
 

@@ -30,11 +30,13 @@ struct Exporter {
     private let gguf: StagedOutput?
     private let notes: StagedOutput?
     private let problems: StagedOutput?
+    private let onnx: ONNXOutput?
     private let tensorBoard: TensorBoardFolder?
 
     /// Finds the run, and refuses paths that cannot be written.
-    init(_ request: ExportRequest, winner: Winner?, in store: RunStore, environment: RunEnvironment) throws {
+    init(_ request: ExportRequest, winner: Winner?, onnx: ONNXOutput?, in store: RunStore, environment: RunEnvironment) throws {
         (self.request, self.store, self.environment, shelf) = (request, store, environment, try environment.shelf())
+        self.onnx = onnx
         episodes = try request.episodes.map { try Self.file($0, for: "--episodes", companion: "provenance.jsonl") }
         gguf = try request.gguf.map { try Self.file($0, for: "--gguf", companion: "Modelfile") }
         model = try request.model.map { try StagedOutput(try OutputPath.newFolder($0, for: "--model")) }
@@ -115,9 +117,11 @@ struct Exporter {
             throw BadInput("--service, --set and --api-key-file would have no effect: this export reads the store alone")
         }
         if let model { summary.winner = try winner?.export(to: model.url, cores: environment.cores) }
+        try onnx?.write(environment: environment)
+        summary.onnx = onnx?.staged.destination.path
         try Task.checkCancellation()
         summary.tensorBoard = try tensorBoard.map { try StoredFigures(of: run, in: store, stageOf: improvement).write(to: $0).path }
-        try StagedOutput.commit([episodes, adapter, model, gguf, notes, problems].compactMap(\.self))
+        try StagedOutput.commit([episodes, adapter, model, gguf, notes, problems, onnx?.staged].compactMap(\.self))
         return summary
     }
 

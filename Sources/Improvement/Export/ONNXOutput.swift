@@ -1,0 +1,34 @@
+import Composition
+import Foundation
+import Predictors
+import RunStore
+import TaskLibrary
+import Texts
+
+/// The output of `export --onnx`: a new folder for the predictor that won an improvement.
+struct ONNXOutput {
+    let staged: StagedOutput
+    private let winner: Winner
+
+    /// Refuses a result without a predictor, and a path that cannot be written.
+    init(_ path: String, of winner: Winner?, named name: String) throws {
+        guard let winner else {
+            throw BadInput(
+                "--onnx is for predictors, and '\(name.shown)' names no improvement that a predictor won; export a language model with "
+                    + "--model or --gguf, or improve again with --by predictor")
+        }
+        self.winner = winner
+        staged = try StagedOutput(try OutputPath.newFolder(path, for: "--onnx"))
+    }
+
+    /// Writes the folder under its hidden name, and returns the predictor's name.
+    @discardableResult
+    func write(environment: RunEnvironment) throws -> String {
+        let predictor = try winner.predictor(cores: environment.cores)
+        try predictor.writeONNX(reading: winner.header.columnsOfNewRows, to: staged.url)
+        if winner.card.predictorSure != nil {
+            environment.notify("note: the ONNX export marks no answer as sure; for the promise of --sure, export with --model")
+        }
+        return predictor.name
+    }
+}

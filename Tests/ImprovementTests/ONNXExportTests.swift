@@ -1,0 +1,56 @@
+import Autodidact
+import Composition
+import Foundation
+import Reports
+import RunStore
+import Testing
+
+@testable import Improvement
+
+@Suite("Exporting a predictor as ONNX")
+struct ONNXExportTests {
+    private let scratch: Scratch
+
+    init() throws { scratch = try Scratch() }
+
+    private func improved(sure: Double? = nil) async throws -> RunStore {
+        let store = try scratch.store()
+        let rows = (0..<600).map { (row: Int) -> String in row % 2 == 0 ? "late parcel \(row),delivery" : "paid twice \(row),billing" }
+        var request = ImprovementRequest(file: try scratch.write("rows.csv", ["text,label"] + rows), seconds: 600)
+        (request.by, request.embeddings, request.sure) = (.encoder, "words", sure)
+        _ = try await request.run(in: store, environment: NoteLog().environment())
+        return store
+    }
+
+    private func exists(_ name: String) -> Bool { FileManager.default.fileExists(atPath: scratch.path(name)) }
+
+    @Test("it is written alone or beside the model, never over a folder, and says that no answer is sure")
+    func folders() async throws {
+        let store = try await improved(sure: 0.8)
+        let notes = NoteLog()
+        var request = ExportRequest(run: "last")
+        request.onnx = scratch.path("alone")
+        let alone = try await request.run(in: store, environment: notes.environment())
+        #expect(alone.onnx == request.onnx && alone.model == nil && alone.winner == "linear model on words")
+        #expect(alone.text.contains("as ONNX") && notes.mention("marks no answer as sure"))
+        #expect(["predictor.py", "autodidact-onnx.json", "requirements.txt", "README.md"].allSatisfy { exists("alone/" + $0) })
+
+        request.model = scratch.path("model")
+        await #expect(throws: BadInput.self) { try await request.run(in: store) }
+        #expect(!exists("model"))
+        request.onnx = scratch.path("beside")
+        let both = try await request.run(in: store)
+        #expect(both.onnx == request.onnx && both.model == request.model && exists("model/predictor") && exists("beside/predictor.py"))
+    }
+
+    @Test("a result without a predictor, a companion, and the model's own path are refused")
+    func refusals() throws {
+        let lack = #expect(throws: BadInput.self) { _ = try ONNXOutput(scratch.path("graphs"), of: nil, named: "last") }
+        #expect(lack?.description.contains("--by predictor") == true && !exists(".graphs.partial"))
+        var request = ExportRequest(run: "last")
+        (request.onnx, request.model) = ("graphs", "graphs")
+        #expect(throws: BadInput.self) { try request.validate() }
+        (request.model, request.role) = ("model", "critic")
+        #expect(throws: BadInput.self) { try request.validate() }
+    }
+}
