@@ -1,0 +1,1 @@
+"""The trial of `export --onnx`, which Scripts/onnx starts."""
