@@ -19,8 +19,15 @@ def text(value: object, argument: str) -> str | None:
     if value is None or isinstance(value, str):
         return value
     if isinstance(value, os.PathLike):
-        return os.fsdecode(value)
+        return os.path.expanduser(os.fsdecode(value))
     raise refusal(argument, value, "a string")
+
+
+def path(value: object, argument: str) -> str:
+    """An absolute path, since the program keeps the working directory in which it has started."""
+    if not isinstance(value, str | os.PathLike):
+        raise refusal(argument, value, "a path")
+    return os.path.abspath(os.path.expanduser(value))
 
 
 def whole_number(value: object, argument: str) -> int | None:
@@ -55,6 +62,8 @@ def columns(value: object, argument: str) -> str | None:
     names = value if isinstance(value, Sequence) and not isinstance(value, str) else [value]
     if not names or not all(isinstance(name, str | numbers.Integral) for name in names):
         raise refusal(argument, value, "the name of a column, or a list of names")
+    if len(names) > 1 and any("," in str(name) for name in names):
+        raise refusal(argument, value, "these columns names without commas")
     return ",".join(map(str, names))
 
 

@@ -2,7 +2,6 @@
 
 import html
 import io
-import os
 import tempfile
 import zipfile
 from collections.abc import Mapping
@@ -10,10 +9,12 @@ from dataclasses import dataclass
 from pathlib import Path
 from typing import Any
 
-from . import _rows
-from ._arguments import PathName, whole_number
+from . import _arguments, _rows
+from ._arguments import PathName
+from ._channel import Json
+from ._errors import RowsError
 from ._progress import Progress
-from ._session import Json, Session
+from ._session import Session
 
 
 @dataclass(frozen=True)
@@ -61,7 +62,9 @@ class Model:
         self.certified_accuracy: float | None = description.get("certifiedAccuracy")
         self.headline: str | None = description.get("headline")
         self.result: Json | None = description.get("result")
-        self.report: str | None = Path(self.result["report"]).read_text(encoding="utf-8") if self.result else None
+        self._course: str | None = description.get("course")
+        page = Path(self.result["report"]) if self.result else None
+        self.report: str | None = page.read_text(encoding="utf-8") if page and page.is_file() else None
 
     def predict(self, rows: Any) -> list[str | None]:
         """The response to each row; None for a row that is empty, or too long for a language model.
@@ -74,9 +77,13 @@ class Model:
         """As `predict`, but each response comes with its confidence, and with whether it is sure."""
         return [self._answer(fields) if fields else None for fields in self._answers(rows)]
 
-    def export(self, folder: PathName) -> None:
-        """Writes the model into a new folder, which `load` and the commands of `autodidact` can open."""
-        self._session.call("export", {"folder": os.path.abspath(folder)}, Progress())
+    def export(self, folder: PathName, *, onnx: bool = False) -> None:
+        """Writes the model into a new folder, which `load` and the commands of `autodidact` can open.
+
+        With `onnx`, it writes a predictor for ONNX Runtime instead, which needs no Autodidact and which `load` does not open.
+        """
+        with Progress() as progress:
+            self._session.call("exportONNX" if onnx else "export", {"folder": _arguments.path(folder, "folder")}, progress)
 
     def close(self) -> None:
         """Frees the model's memory and its temporary files."""
@@ -89,7 +96,7 @@ class Model:
         self.close()
 
     def __repr__(self) -> str:
-        return f"<Model: {self.name}" + (f". {self.headline}>" if self.headline else ">")
+        return f"<Model: {self.name}, " + (f"{self._course}. {self.headline}>" if self.headline else "without a test result>")
 
     def _repr_html_(self) -> str | None:
         # The frame keeps the report's styles away from the notebook.
@@ -103,10 +110,17 @@ class Model:
             self.export(export)
             for path in sorted(export.rglob("*")):
                 files.write(path, path.relative_to(export))
-        return unpickle, (archive.getvalue(),), {"headline": self.headline, "result": self.result, "report": self.report}
+        return unpickle, (archive.getvalue(),), {name: getattr(self, name) for name in ("headline", "result", "report", "_course")}
 
     def _answers(self, rows: Any) -> list[Json | None]:
+        columns = {name.lower() for name in self.input_columns}
+        if _rows.is_instance(rows, "pandas", "Series") and columns & {str(name).lower() for name in rows.index}:
+            raise RowsError("rows is one row of a frame; give the whole frame, or a list of dictionaries", "rows")
         items = _rows.listed(rows, "rows")
+        if getattr(rows, "ndim", 1) == 2 and all(len(item) == 1 and not isinstance(item, Mapping) for item in items):
+            items = [cell for (cell,) in items]
+        elif len(self.input_columns) == 1 and items and all(isinstance(item, list) for item in items):
+            items = [{self.input_columns[0]: tokens} for tokens in items]
         if items and isinstance(items[0], Mapping):
             reply = self._session.call("answerRows", {"rows": _rows.json_rows(items, "rows")}, Progress())
         else:
@@ -132,10 +146,13 @@ def load(path: PathName, *, store: PathName | None = None, cores: int | None = N
 
     With `store`, the folder of a run store, `path` names a result in that store: an improvement's id, or "last".
     """
-    place = {"path": os.path.abspath(path)} if store is None else {"path": os.fspath(path), "store": os.path.abspath(store)}
+    if store is None:
+        place: Json = {"path": _arguments.path(path, "path")}
+    else:
+        place = {"path": _arguments.text(path, "path") or "", "store": _arguments.path(store, "store")}
     session = Session()
     with session.closing_on_error(), Progress() as progress:
-        return Model(session, session.call("load", place | {"cores": whole_number(cores, "cores")}, progress)["description"])
+        return Model(session, session.call("load", place | {"cores": _arguments.whole_number(cores, "cores")}, progress)["description"])
 
 
 def unpickle(archive: bytes) -> Model:

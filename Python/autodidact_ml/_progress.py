@@ -49,6 +49,9 @@ class ProgressBar(Progress):
         self.began = 0.0
 
     def begin(self, seconds: float) -> None:
+        # In a log, a bar would be a line for each update.
+        if not sys.stderr.isatty() and "ipykernel" not in sys.modules:
+            return
         with warnings.catch_warnings():
             # Without ipywidgets, tqdm draws its bar in a notebook as text, which is no reason to warn.
             warnings.filterwarnings("ignore", "IProgress not found")

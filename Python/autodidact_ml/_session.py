@@ -1,4 +1,4 @@
-"""The process of the program that holds one model. Sources/Improvement/Python has the other side of the protocol."""
+"""The process of the program that holds one model."""
 
 import contextlib
 import json
@@ -9,17 +9,14 @@ import shutil
 import subprocess
 import sys
 import tempfile
-import threading
 import weakref
 from collections.abc import Iterator
 from pathlib import Path
-from typing import IO, Any
 
+from ._channel import Call, Channel, Json, Reply
 from ._errors import BY_CODE, AutodidactError, ModelError
 from ._program import environment, program
 from ._progress import Progress
-
-Json = dict[str, Any]
 
 # The seconds that the program gets to end its own children.
 PATIENCE = 5
@@ -29,21 +26,18 @@ class Session:
     """The program's process with its temporary folder; both end with this object."""
 
     def __init__(self) -> None:
-        command = [str(program()), "python-session"]
         self.folder = Path(tempfile.mkdtemp(prefix="autodidact-"))
-        self._owner = os.getpid()
-        self._lock = threading.Lock()
-        self._lines: queue.SimpleQueue[bytes] = queue.SimpleQueue()
+        # The first `python3` on the program's path. It starts this interpreter, so that reward functions find their packages.
+        self.python = self.folder / "bin" / "python3"
         self._log = self.folder / "log"
-        variables = environment()
-        variables["PATH"] = os.pathsep.join([str(self._own_python()), variables.get("PATH", os.defpath)])
-        with self._log.open("wb") as log:
-            # In a session of its own, the process does not get the terminal's Ctrl-C, which would end it with its model.
-            self._process = subprocess.Popen(
-                command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, env=variables, start_new_session=True
-            )
-        self._finalizer = weakref.finalize(self, end, self._process, self.folder, self._owner)
-        threading.Thread(target=read_lines, args=(self._process.stdout, self._lines), daemon=True).start()
+        self._owner = os.getpid()
+        try:
+            self._process = self._start()
+        except OSError as error:
+            shutil.rmtree(self.folder)
+            raise AutodidactError(f"the program cannot be started: {error}") from error
+        self._channel = Channel(self._process)
+        self._finalizer = weakref.finalize(self, end, self._process, self._channel, self.folder, self._owner)
 
     def close(self) -> None:
         self._finalizer()
@@ -60,97 +54,78 @@ class Session:
     def call(self, request: str, arguments: Json, progress: Progress, *, keeps_result: bool = False) -> Json:
         """Sends a request, and returns its reply.
 
-        An interrupt stops the work, and is raised again unless `keeps_result` is set and there is a result. A second one ends the process.
+        An interrupt stops the work. With `keeps_result`, the first one is raised only if the stopped work has no result.
         """
         if os.getpid() != self._owner:
             raise ModelError("a model cannot be used after a fork; pickle it, or load its export in each process")
-        with self._lock:
-            if not self._finalizer.alive:
-                raise ModelError("the model has been closed; train or load it again")
-            line = json.dumps({request: arguments}, allow_nan=False)
-            try:
-                kind, reply, was_interrupted = self._exchange(line, progress)
-            except BaseException:
-                # An unread reply would be taken for that of the next request.
-                self._process.kill()
-                self.close()
-                raise
-        if was_interrupted and (not keeps_result or reply.get("code") == "stopped"):
-            raise KeyboardInterrupt
-        if kind == "error":
-            raise BY_CODE.get(reply["code"], AutodidactError)(reply["text"], reply.get("argument"), reply.get("row"))
-        return reply
-
-    def _exchange(self, line: str, progress: Progress) -> tuple[str, Json, bool]:
-        self._write(line)
+        call = Call(json.dumps({request: arguments}, allow_nan=False).encode() + b"\n")
         try:
-            return *self._last_reply(progress), False
+            self._channel.submit(call)
+            kind, reply = self._wait(call, progress)
         except KeyboardInterrupt:
-            self._write('{"stop": {}}')
+            self._channel.stop(call)
+            if not keeps_result:
+                raise
             progress.stopping()
-            return *self._last_reply(progress), True
+            kind, reply = self._wait(call, progress)
+        if kind == "ended":
+            raise self._ending()
+        if kind != "error":
+            return reply
+        if reply["code"] == "stopped":
+            raise KeyboardInterrupt
+        raise BY_CODE[reply["code"]](reply["text"], reply.get("argument"), reply.get("row"))
 
-    def _write(self, line: str) -> None:
-        assert self._process.stdin
-        try:
-            self._process.stdin.write(line.encode() + b"\n")
-            self._process.stdin.flush()
-        except BrokenPipeError:
-            raise self._crash() from None
+    def _start(self) -> "subprocess.Popen[bytes]":
+        self.python.parent.mkdir()
+        self.python.write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
+        self.python.chmod(0o700)
+        variables = environment()
+        variables["PATH"] = os.pathsep.join([str(self.python.parent), variables.get("PATH", os.defpath)])
+        command = [str(program()), "python-session", "--temporary", str(self.folder)]
+        with self._log.open("wb") as log:
+            # In a session of its own, the process does not get the terminal's Ctrl-C, which would end it with its model.
+            return subprocess.Popen(
+                command, stdin=subprocess.PIPE, stdout=subprocess.PIPE, stderr=log, env=variables, start_new_session=True
+            )
 
-    def _last_reply(self, progress: Progress) -> tuple[str, Json]:
-        while True:
+    def _wait(self, call: Call, progress: Progress) -> Reply:
+        while call.reply is None or not call.events.empty():
+            if not self._finalizer.alive:
+                return "ended", {}
             try:
-                line = self._lines.get(timeout=0.5)
+                event = call.events.get(timeout=0.5)
             except queue.Empty:
                 progress.tick()
                 continue
-            if not line.endswith(b"\n"):
-                raise self._crash()
-            ((kind, reply),) = json.loads(line).items()
-            if kind == "began":
-                progress.begin(reply["seconds"])
-            elif kind == "message":
-                progress.say(reply["text"])
-            elif kind == "trial":
-                progress.score(f"{reply['name']} {reply['score']}")
-            else:
-                return kind, reply
+            match event:
+                case "began", fields:
+                    progress.begin(fields["seconds"])
+                case "message", fields:
+                    progress.say(fields["text"])
+                case "trial", fields:
+                    progress.score(f"{fields['name']} {fields['score']}")
+        return call.reply
 
-    def _crash(self) -> AutodidactError:
+    def _ending(self) -> AutodidactError:
+        if not self._finalizer.alive:
+            return ModelError("the model has been closed; train or load it again")
         code = self._process.wait()
-        cause = "it was killed, perhaps for lack of memory" if code == -9 else self._log.read_text(errors="replace")[-2000:].strip()
+        said = self._log.read_text(errors="replace")[-2000:].strip() if self._log.exists() else ""
+        cause = "it was killed, perhaps for lack of memory" if code == -9 else said
         return AutodidactError(f"the program has ended with code {code}" + (f": {cause}" if cause else ""))
 
-    def _own_python(self) -> Path:
-        """A folder whose `python3` is this interpreter, so that reward functions find its packages."""
-        script = self.folder / "bin" / "python3"
-        script.parent.mkdir()
-        script.write_text(f'#!/bin/sh\nexec {shlex.quote(sys.executable)} "$@"\n')
-        script.chmod(0o700)
-        return script.parent
 
-
-def read_lines(stream: IO[bytes], lines: "queue.SimpleQueue[bytes]") -> None:
-    """Runs in a thread of its own, so that an interrupt never loses a part of a line."""
-    with stream:
-        for line in stream:
-            lines.put(line)
-    lines.put(b"")
-
-
-def end(process: "subprocess.Popen[bytes]", folder: Path, owner: int) -> None:
+def end(process: "subprocess.Popen[bytes]", channel: Channel, folder: Path, owner: int) -> None:
     if os.getpid() != owner:
         return
-    assert process.stdin
-    # A forked child may hold the pipe open, so its end alone would not stop the process.
+    # A forked child may hold the pipe open, so closing it alone would not stop the process.
     process.terminate()
-    # Bytes that a dead process has not read are of no use.
-    with contextlib.suppress(BrokenPipeError):
-        process.stdin.close()
     try:
         process.wait(PATIENCE)
     except subprocess.TimeoutExpired:
         process.kill()
         process.wait()
-    shutil.rmtree(folder)
+    channel.close()
+    if folder.exists():
+        shutil.rmtree(folder)

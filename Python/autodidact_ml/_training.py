@@ -3,11 +3,12 @@
 import os
 from collections.abc import Callable, Mapping, Sequence
 from datetime import timedelta
+from pathlib import Path
 from typing import Any
 
 from . import _arguments, _rows
 from ._arguments import PathName
-from ._errors import ArgumentError
+from ._errors import ArgumentError, AutodidactError
 from ._model import Model
 from ._progress import Progress, ProgressBar
 from ._rewards import write_reward
@@ -90,39 +91,45 @@ def improve(
     request = {"cores": _arguments.whole_number(cores, "cores")}
     session = Session()
     with session.closing_on_error(), ProgressBar() if progress else Progress() as display:
-        files = TemporaryFiles(session)
+        files = ArgumentFiles(session)
         arguments |= {"rows": files.rows(rows, "rows"), "test": None if test is None else files.rows(test, "test")}
-        arguments |= {"verifier": files.verifier(verifier), "start": files.start(start), "files": files.arguments}
-        folder = os.path.abspath(_arguments.text(store, "store") or session.folder / "store")
+        folder = _arguments.path(session.folder / "store" if store is None else store, "store")
+        arguments |= {"verifier": files.verifier(verifier, Path(folder)), "start": files.start(start), "files": files.arguments}
         reply = session.call("improve", request | {"arguments": arguments, "store": folder}, display, keeps_result=True)
         improved = Model(session, reply["description"])
         display.say(improved.headline or f"The best model so far is the {improved.name}. It is untested.")
     return improved
 
 
-class TemporaryFiles:
+class ArgumentFiles:
     """Writes the arguments that the program takes only as files."""
 
     def __init__(self, session: Session) -> None:
         self.folder = session.folder
+        self.python = session.python
         # The program's messages name the argument in place of its file.
         self.arguments: dict[str, str] = {}
 
     def rows(self, rows: Any, argument: str) -> str:
         if isinstance(rows, str | os.PathLike):
-            return os.fsdecode(rows)
+            return os.path.expanduser(os.fsdecode(rows))
         file = self.folder / f"{argument}.jsonl"
         with file.open("w") as lines:
             lines.writelines(line + "\n" for line in _rows.json_rows(_rows.listed(rows, argument), argument))
         self.arguments[str(file)] = argument
         return str(file)
 
-    def verifier(self, verifier: object) -> str | None:
-        if not callable(verifier):
+    def verifier(self, verifier: object, store: Path) -> str | None:
+        if verifier is None or isinstance(verifier, str | os.PathLike):
             return _arguments.text(verifier, "verifier")
-        file = self.folder / "verifier.py"
-        self.arguments[str(file)] = "verifier"
-        return write_reward(verifier, file)
+        if not callable(verifier):
+            raise _arguments.refusal("verifier", verifier, "one function, or the name of a verifier")
+        if not os.access(self.python, os.X_OK):
+            raise AutodidactError(f"programs cannot run in {self.folder.parent}, which a function needs; set TMPDIR to another folder")
+        # The store needs the function again to open or resume an unfinished improvement.
+        file = write_reward(verifier, store / "verifiers")
+        self.arguments[f"{file}:reward"] = self.arguments[str(file)] = "verifier"
+        return f"python:{file}:reward"
 
     def start(self, start: object) -> str | None:
         if not isinstance(start, Model):

@@ -25,7 +25,8 @@ def rows_of(features: Any) -> list[dict[str, Any]]:
 
     def row(item: Any) -> dict[str, Any]:
         if isinstance(item, Mapping):
-            return {str(name): cell for name, cell in item.items()}
+            # The program divides a list of names at commas.
+            return {str(name).replace(",", ";"): cell for name, cell in item.items()}
         cells = list(item) if _rows.is_collection(item) else [item]
         return {"text": cells[0]} if len(cells) == 1 else {f"text {place + 1}": cell for place, cell in enumerate(cells)}
 
@@ -33,7 +34,7 @@ def rows_of(features: Any) -> list[dict[str, Any]]:
 
 
 class TextEstimator(BaseEstimator):
-    """Trains predictors on all columns of X, and keeps the best as `model_`. The parameters are those of `improve`."""
+    """Trains predictors on all columns of X, and keeps the best. The parameters are those of `improve`."""
 
     def __init__(
         self,
@@ -57,6 +58,9 @@ class TextEstimator(BaseEstimator):
         tags.non_deterministic = True
         return tags
 
+    def __sklearn_is_fitted__(self) -> bool:
+        return hasattr(self, "_model")
+
     def _fit(self, features: Any, targets: list[Any], kind: str) -> None:
         rows = rows_of(features)
         check_consistent_length(rows, targets)
@@ -67,12 +71,12 @@ class TextEstimator(BaseEstimator):
         if model.result is None:
             # A search over parameters must end, and not go on with a model that was trained in part.
             raise KeyboardInterrupt
-        self.model_ = model
+        self._model = model
 
     def _answers(self, features: Any) -> list[Answer]:
-        check_is_fitted(self, "model_")
+        check_is_fitted(self)
         answers = []
-        for index, answer in enumerate(self.model_.answer(rows_of(features))):
+        for index, answer in enumerate(self._model.answer(rows_of(features))):
             if answer is None:
                 raise RowsError(f"X[{index}] is empty; fill it, or leave it out", "X", index)
             answers.append(answer)

@@ -262,7 +262,7 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
 
 
 # The races run only by name, since `earlier` needs the program of commit b54e6733, which has no shortcuts.
-RACES = [Race("earlier"), Race("engine", ENGINE), Race("screen-cache-loops", OTHERS)]
+RACES = [Race("earlier"), Race("screen-cache-loops", OTHERS)]
 
 QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(Screen(setting) for setting in VALIDATED),

@@ -234,6 +234,9 @@ public struct ImprovementRequest: Sendable, Hashable, Codable {
             ("ask", ask, 1...ASPL.mostLabels),
         ])
         try Self.check(sure: sure)
+        if let answer = fields.answer, fields.prompt?.split(separator: ",").contains(where: { $0 == answer }) == true {
+            throw BadInput("--prompt-field has the column of the answer, '\(answer.shown)', which would give it away; leave that out")
+        }
         if means == .encoder { return try checkNeedsNoLanguageModel() }
         if let askingOption, means == .notes {
             throw BadInput("\(askingOption) is for training, and this improves only the prompt; leave it out")

@@ -52,6 +52,7 @@ def test_sure_answers_are_certified(tickets, quick):
         lambda texts: pandas.DataFrame({"Text": texts}, index=[7, 3, 5]),
         lambda texts: polars.DataFrame({"Text": texts}),
         lambda texts: {"Text": texts},
+        lambda texts: numpy.array(texts).reshape(-1, 1),
     ],
 )
 def test_every_form_of_questions_gets_the_same_answers(model, form):
@@ -72,6 +73,7 @@ def test_line_breaks_and_other_scripts_stay_within_their_text(model):
     [
         ("my parcel", "rows is of type str", None),
         ({"Text": "my parcel"}, "give a list of rows", None),
+        (pandas.Series({"Text": "my parcel", "category": "delivery"}), "one row of a frame", None),
         (["parcel", 3], r"rows\[1\] is a value of type int", 1),
         (["parcel", "\ud800"], r"rows\[1\] is a text with half", 1),
         ([{"Text": "parcel"}, {"Txt": "parcel"}], r"rows\[1\]: the row lacks", 1),
@@ -94,6 +96,26 @@ def test_an_export_answers_as_the_model_and_as_apply(model):
     with pytest.raises(ad.ArgumentError, match="exists already") as caught:
         model.export("shipped")
     assert caught.value.argument == "folder"
+
+
+def test_a_predictor_is_exported_to_onnx_from_anywhere(model):
+    model.export("trained", onnx=True)
+    pickle.loads(pickle.dumps(model)).export("loaded", onnx=True)
+    graphs = [[graph.read_bytes() for graph in Path(folder).glob("*/model.onnx")] for folder in ("trained", "loaded")]
+    assert graphs[0] and graphs[0] == graphs[1]
+    with pytest.raises(ad.ArgumentError) as caught:
+        model.export("trained", onnx=True)
+    assert caught.value.argument == "folder"
+
+
+def test_an_interrupted_call_leaves_the_model_whole(model, monkeypatch):
+    def interrupt(*_):
+        raise KeyboardInterrupt
+
+    with monkeypatch.context() as patch, pytest.raises(KeyboardInterrupt):
+        patch.setattr(model._session, "_wait", interrupt)
+        model.predict(QUESTIONS[:1] * 5000)
+    assert model.predict(QUESTIONS) == LABELS
 
 
 def test_a_missing_export_is_refused():
@@ -153,7 +175,10 @@ def test_a_closed_or_killed_model_says_so(model):
         killed.predict(QUESTIONS)
 
 
-def test_the_program_ends_with_its_input():
+def test_the_program_tidies_up_if_python_has_gone():
+    os.makedirs("temporary/store")
     request = json.dumps({"answerTexts": {"texts": ["a"]}}) + "\n"
-    ended = subprocess.run([os.environ["AUTODIDACT_PROGRAM"], "python-session"], input=request, text=True, capture_output=True, check=True)
+    command = [os.environ["AUTODIDACT_PROGRAM"], "python-session", "--temporary", "temporary"]
+    ended = subprocess.run(command, input=request, text=True, capture_output=True, check=True)
+    assert not os.path.exists("temporary")
     assert json.loads(ended.stdout)["error"]["code"] == "invalidModel"

@@ -1,5 +1,7 @@
 import datetime
 import json
+import runpy
+import sys
 import threading
 from pathlib import Path
 
@@ -10,7 +12,7 @@ import numpy
 import pandas
 import polars
 import pytest
-from autodidact_ml import _progress, _rows
+from autodidact_ml import _progress, _rewards, _rows
 from nbclient import NotebookClient
 
 EXAMPLES = Path(__file__).resolve().parents[2] / "Examples"
@@ -77,6 +79,8 @@ def test_faulty_rows_are_refused(rows, words, quick):
         {"time": None},
         {"answer": "categry"},
         {"prompt": []},
+        {"prompt": ["a, b", "c"]},
+        {"verifier": [len]},
         {"kind": "lables"},
         {"by": "notes"},
         {"sure": 97},
@@ -110,7 +114,8 @@ def test_a_function_that_cannot_be_pickled_is_refused(tickets):
         ad.improve(tickets, verifier=lambda completions, **_: [lock.locked()])
 
 
-def test_progress_shows_a_bar_and_the_messages(tickets, quick, capsys):
+def test_progress_shows_a_bar_and_the_messages(tickets, quick, capsys, monkeypatch):
+    monkeypatch.setattr(sys.stderr, "isatty", lambda: True)
     model = ad.improve(tickets, **quick | {"progress": True})
     shown = capsys.readouterr()
     assert "of at most 600 s" in shown.err
@@ -154,9 +159,23 @@ def test_an_interrupt_before_any_model_is_raised(monkeypatch):
 
 
 def test_the_exception_of_a_function_is_reported():
-    with pytest.raises(ad.AutodidactError, match="ZeroDivisionError") as caught:
+    with pytest.raises(ad.AutodidactError, match=r"^rows\[0\].*`verifier`.*ZeroDivisionError.*\(line \d+, in <lambda>\)") as caught:
         ad.improve(chains(), verifier=lambda completions, **_: [1 / 0], model="seedling", time="1h", cores=1, progress=False)
-    assert "verifier.py" not in str(caught.value)
+    assert ".py" not in str(caught.value)
+
+
+def test_a_function_keeps_the_reward_range_of_its_module(tmp_path, monkeypatch):
+    monkeypatch.setattr(sys, "path", list(sys.path))
+    module = {}
+    exec("reward_range = (-1, 2)\ndef reward(completions, **_): return [2]", module)
+    written = runpy.run_path(str(_rewards.write_reward(module["reward"], tmp_path)))
+    assert written["reward_range"] == (-1, 2)
+    assert written["reward"](completions=["a"]) == [2]
+
+
+def test_the_answer_cannot_be_an_input(tickets, quick):
+    with pytest.raises(ad.ArgumentError, match="`prompt` has the column of the answer"):
+        ad.improve(tickets, prompt=["Text", "category"], answer="category", **quick)
 
 
 @pytest.mark.slow

@@ -59,7 +59,7 @@ public struct ExportRequest: Sendable, Hashable, Codable {
         let graphs = try onnx.map { try ONNXOutput($0, of: found, named: run) }
         guard let winner = found, winner.runID == nil || model == nil, hasOnlyPredictorOptions else {
             if found?.isFinished == false, model != nil {
-                environment.notify("note: the predictor of an unfinished improvement is exported only if --model is the sole option")
+                environment.notify("note: the predictor of an unfinished improvement is exported only with --model or --onnx alone")
             }
             return try await Exporter(self, winner: found, onnx: graphs, in: store, environment: environment.with(store)).export()
         }

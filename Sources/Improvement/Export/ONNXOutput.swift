@@ -14,7 +14,7 @@ struct ONNXOutput {
     init(_ path: String, of winner: Winner?, named name: String) throws {
         guard let winner else {
             throw BadInput(
-                "--onnx is for predictors, and '\(name.shown)' names no improvement that a predictor won; export a language model with "
+                "--onnx is for predictors, and '\(name.shown)' names no improvement in the store that a predictor won; export a language model with "
                     + "--model or --gguf, or improve again with --by predictor")
         }
         self.winner = winner

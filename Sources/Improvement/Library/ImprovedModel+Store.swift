@@ -40,9 +40,11 @@ extension ImprovedModel {
             // A training that was stopped must end soon.
             source.calibrates = false
         }
-        guard let card = source.card else { throw BadInput("run \(origin.id) has learned a built-in task; open it with ModelRequest") }
+        guard let card = source.card else {
+            throw BadInput("run \(origin.id) has learned a built-in task, and no rows; use 'autodidact serve'")
+        }
         if source.languageModel?.base.url != nil {
-            throw BadInput("the model of \(origin.id) is remote; answer with ApplyRequest, or serve it")
+            throw BadInput("the model of \(origin.id) is remote; use 'autodidact apply' or 'autodidact serve'")
         }
         let answerer = try await ProgramHost.with(source.confinement, in: environment) { try await Answerer(source, host: $0) }
         if origin.result == nil && source.languageModel == nil { origin.untestedPredictor = answerer.weights }

@@ -42,8 +42,12 @@ struct LibraryWording: Sendable {
 
     /// Rewords a message.
     func message(_ given: String) -> Message {
+        // Some messages name a file without its folder.
+        let shortNames = files.map { (key: URL(fileURLWithPath: $0.key).lastPathComponent, value: $0.value) }
         var message = Message(text: given, subject: files.first { given.hasPrefix($0.key) }?.value)
-        for (path, name) in files.sorted(by: <) { Self.replace(path, by: name, in: &message) }
+        // In this order, a name comes before any other that is its beginning.
+        for (path, name) in files.sorted(by: >) { Self.replace(path, by: name, in: &message) }
+        for (file, name) in shortNames.sorted(by: >) { Self.replace(file, by: name, in: &message) }
         replaceFlags(in: &message)
         return message
     }
@@ -85,8 +89,13 @@ struct LibraryWording: Sendable {
         let parts = message.text.components(separatedBy: path)
         message.text = parts[0]
         for rest in parts.dropFirst() {
+            // A file of the user's may have the same name, but has a folder or a longer name before it.
+            if let before = message.text.last, before == "/" || before.isLetter || before.isNumber || "_-.".contains(before) {
+                message.text += path + rest
+                continue
+            }
             guard let line = rest.prefixMatch(of: /:([0-9]+)/), let number = Int(line.1) else {
-                message.text += name + rest
+                message.text += (message.text.isEmpty ? name : "`\(name)`") + rest
                 continue
             }
             message.row = message.row ?? number - 1

@@ -11,6 +11,7 @@ enum PythonRequest: Decodable {
     /// Each row is the text of a JSON object, so that its numbers keep their spelling.
     case answerRows(rows: [String])
     case export(folder: String)
+    case exportONNX(folder: String)
     /// Cancels the request before it, and gets no reply of its own.
     case stop
 }
@@ -33,6 +34,8 @@ enum PythonReply: Encodable {
         let inputColumns: [String]
         let certifiedAccuracy: Double?
         let headline: String?
+        /// The test's figures before and after.
+        let course: String?
         let result: ImprovementResult?
 
         init(_ model: ImprovedModel) {
@@ -41,6 +44,7 @@ enum PythonReply: Encodable {
             inputColumns = model.inputColumns
             certifiedAccuracy = model.certifiedAccuracy
             headline = model.result?.headline
+            course = model.result?.course
             result = model.result
         }
     }

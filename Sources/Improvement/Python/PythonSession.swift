@@ -14,6 +14,8 @@ package actor PythonSession {
     private let environment: RunEnvironment
     private let write: @Sendable (Data) -> Void
     private var model: ImprovedModel?
+    /// Finds the files of the model's predictor.
+    private var winner: @Sendable () throws -> Winner? = { nil }
 
     /// - Parameter write: Sends a line, which ends in a line break.
     package init(environment: RunEnvironment, write: @escaping @Sendable (Data) -> Void) {
@@ -55,6 +57,9 @@ package actor PythonSession {
         case .export(let folder):
             try await loaded().export(to: URL(fileURLWithPath: folder))
             return .exported
+        case .exportONNX(let folder):
+            try exportONNX(to: folder)
+            return .exported
         case .stop:
             preconditionFailure("a stop is handled when it arrives")
         }
@@ -63,12 +68,15 @@ package actor PythonSession {
     private func improve(_ arguments: PythonArguments, store: String, in environment: RunEnvironment) async throws -> ImprovedModel {
         let request = try arguments.request()
         let input = ImprovedModel.Training.Input(wording: LibraryWording(language: .python, files: arguments.files ?? [:]))
-        let training = ImprovedModel.Training(request, on: input, environment: environment) {
+        let open: @Sendable () throws -> RunStore = {
             try RunStore(folder: OutputPath.madeFolder(store, for: "--store", on: environment.world.disk))
         }
+        let training = ImprovedModel.Training(request, on: input, environment: environment, store: open)
         for await event in training {
             switch event {
-            case .began: sendKnown(.began(seconds: request.seconds))
+            case .began(let id):
+                winner = { try open().winner(named: id) }
+                sendKnown(.began(seconds: request.seconds))
             case .message(let text): sendKnown(.message(text: text))
             case .trial(let trial): sendKnown(.trial(name: trial.name, score: trial.text))
             case .stage(let stage): sendKnown(.trial(name: stage.recipe, score: stage.course))
@@ -81,15 +89,41 @@ package actor PythonSession {
         var environment = given
         environment.notify = { [self] in sendKnown(.message(text: $0)) }
         do {
-            guard let store else { return try await ImprovedModel(contentsOf: URL(fileURLWithPath: path), cores: environment.cores) }
+            guard let store else {
+                let url = URL(fileURLWithPath: path)
+                if RunStore.isTaken(url) || url.lastPathComponent == "last" && !FileManager.default.fileExists(atPath: path) {
+                    throw ModelError(.invalidModel, #"`path` is no export; for a result in a store, write load("last", store=FOLDER)"#)
+                }
+                winner = { try given.winner(named: path) }
+                return try await ImprovedModel(contentsOf: url, cores: environment.cores)
+            }
             let folder = URL(fileURLWithPath: store)
             guard RunStore.isTaken(folder) else {
                 throw ModelError(.invalidArgument, "`store`: there is no run store in '\(store.shown)'", property: "store")
             }
-            return try await ImprovedModel(named: path, in: try RunStore(folder: folder), environment: environment)
+            let opened = try RunStore(folder: folder)
+            let model = try await ImprovedModel(named: path, in: opened, environment: environment)
+            // Looked up at once, since `last` may come to mean another result.
+            let found = try opened.winner(named: path)
+            winner = { found }
+            return model
         } catch let error as ModelError where error.code == .invalidModel {
             throw ModelError(error.code, error.description, property: "path")
         }
+    }
+
+    private func exportONNX(to folder: String) throws {
+        guard try loaded().name != ImprovedModel.languageModel, let found = try winner() else {
+            throw ModelError(.invalidArgument, "`onnx` is for predictors, and this is a language model; leave it out", property: "onnx")
+        }
+        var reporting = environment
+        reporting.notify = { [self] in sendKnown(.message(text: $0)) }
+        let output: ONNXOutput
+        do { output = try ONNXOutput(folder, of: found, named: found.name) } catch let error as BadInput {
+            throw ModelError(.invalidArgument, String(error.description.trimmingPrefix("--onnx: ")), property: "folder")
+        }
+        try output.write(environment: reporting)
+        try StagedOutput.commit([output.staged])
     }
 
     private func environment(on cores: Int?) throws(ModelError) -> RunEnvironment {
