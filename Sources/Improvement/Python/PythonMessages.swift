@@ -2,7 +2,9 @@ import Autodidact
 import Composition
 import Reports
 
-/// A line from the Python package. Both come from one wheel, so the protocol is no public interface.
+/// A line from the Python package.
+///
+/// The package and the program come from one wheel, so the protocol is no public interface.
 enum PythonRequest: Decodable {
     case improve(arguments: PythonArguments, store: String, cores: Int?)
     /// Opens an export, or with `store` a result in that store.
