@@ -14,8 +14,8 @@ struct ONNXOutput {
     init(_ path: String, of winner: Winner?, named name: String) throws {
         guard let winner else {
             throw BadInput(
-                "--onnx is for predictors, and '\(name.shown)' names no improvement in the store that a predictor won; export a language model with "
-                    + "--model or --gguf, or improve again with --by predictor")
+                "--onnx is for predictors, and '\(name.shown)' names no improvement in the store that a predictor won; "
+                    + "export a language model with --model or --gguf, or improve again with --by predictor")
         }
         self.winner = winner
         staged = try StagedOutput(try OutputPath.newFolder(path, for: "--onnx"))
