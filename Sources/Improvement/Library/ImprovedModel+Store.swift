@@ -41,10 +41,10 @@ extension ImprovedModel {
             source.calibrates = false
         }
         guard let card = source.card else {
-            throw BadInput("run \(origin.id) has learned a built-in task, and no rows; use 'autodidact serve'")
+            throw BadInput("run \(origin.id) has learned a built-in task, and no rows; serve it to get its answers")
         }
         if source.languageModel?.base.url != nil {
-            throw BadInput("the model of \(origin.id) is remote; use 'autodidact apply' or 'autodidact serve'")
+            throw BadInput("the model of \(origin.id) is remote; use 'autodidact apply', or serve it")
         }
         let answerer = try await ProgramHost.with(source.confinement, in: environment) { try await Answerer(source, host: $0) }
         if origin.result == nil && source.languageModel == nil { origin.untestedPredictor = answerer.weights }

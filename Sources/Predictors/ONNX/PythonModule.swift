@@ -35,7 +35,7 @@ struct PythonModule {
 
     private static func imports(normalizes: Bool, tokenizes: Bool) -> String {
         #"""
-        """Answers rows as `autodidact apply` does, with the ONNX graphs beside this file. `autodidact export last --onnx DIR` wrote it."""
+        """Answers rows as `autodidact apply` does, with the ONNX graphs beside this file. Autodidact has generated this file."""
 
         from __future__ import annotations
 
