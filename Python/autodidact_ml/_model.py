@@ -12,7 +12,6 @@ from typing import Any
 from . import _arguments, _rows
 from ._arguments import PathName
 from ._channel import Json
-from ._errors import RowsError
 from ._progress import Progress
 from ._session import Session
 
@@ -113,14 +112,7 @@ class Model:
         return unpickle, (archive.getvalue(),), {name: getattr(self, name) for name in ("headline", "result", "report", "_course")}
 
     def _answers(self, rows: Any) -> list[Json | None]:
-        columns = {name.lower() for name in self.input_columns}
-        if _rows.is_instance(rows, "pandas", "Series") and columns & {str(name).lower() for name in rows.index}:
-            raise RowsError("rows is one row of a frame; give the whole frame, or a list of dictionaries", "rows")
-        items = _rows.listed(rows, "rows")
-        if getattr(rows, "ndim", 1) == 2 and all(len(item) == 1 and not isinstance(item, Mapping) for item in items):
-            items = [cell for (cell,) in items]
-        elif len(self.input_columns) == 1 and items and all(isinstance(item, list) for item in items):
-            items = [{self.input_columns[0]: tokens} for tokens in items]
+        items = _rows.questions(rows, self.input_columns)
         if items and isinstance(items[0], Mapping):
             reply = self._session.call("answerRows", {"rows": _rows.json_rows(items, "rows")}, Progress())
         else:

@@ -39,6 +39,19 @@ def listed(rows: Any, argument: str) -> list[Any]:
     return list(rows)
 
 
+def questions(rows: Any, input_columns: list[str]) -> list[Any]:
+    """The rows that a model is asked, as texts or as dictionaries."""
+    columns = {name.lower() for name in input_columns}
+    if is_instance(rows, "pandas", "Series") and columns & {str(name).lower() for name in rows.index}:
+        raise RowsError("rows is one row of a frame; give the whole frame, or a list of dictionaries", "rows")
+    items = listed(rows, "rows")
+    if getattr(rows, "ndim", 1) == 2 and all(len(item) == 1 and not isinstance(item, Mapping) for item in items):
+        return [cell for (cell,) in items]
+    if len(input_columns) == 1 and all(isinstance(item, list) for item in items):
+        return [{input_columns[0]: tokens} for tokens in items]
+    return items
+
+
 def is_collection(value: object) -> bool:
     return isinstance(value, Iterable) and not isinstance(value, str | bytes | os.PathLike)
 

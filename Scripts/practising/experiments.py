@@ -122,6 +122,17 @@ def trained(bench: Bench, setting: str, train: Path, recipe: str, changes: str, 
     return bench.call(setting, "run", recipe, *options, "--set", *settings)
 
 
+def timed_runs(bench: Bench, name: str, setting: str, changes: str) -> list[Row]:
+    """The results of GRPO with three seeds, each with its processor time."""
+    _, train, _ = bench.files(name, setting)
+    runs = []
+    for seed in (1, 2, 3):
+        began = processor_seconds()
+        run = trained(bench, setting, train, "grpo", f"{changes} learningRate=3e-5", seed)
+        runs.append(run | {"processorSeconds": round(processor_seconds() - began, 1)})
+    return runs
+
+
 @dataclass(frozen=True)
 class Timing:
     """The seconds of GRPO for 128 responses to puzzles, with several seeds. Only another timing may run beside it."""
@@ -135,8 +146,7 @@ class Timing:
         return f"{self.setting}-timing-{self.label}"
 
     def measure(self, bench: Bench) -> Row:
-        _, train, _ = bench.files(self.name, self.setting)
-        runs = [trained(bench, self.setting, train, "grpo", f"{self.changes} learningRate=3e-5", seed) for seed in (1, 2, 3)]
+        runs = timed_runs(bench, self.name, self.setting, self.changes)
         figures: Row = {key: [run[key] for run in runs] for key in ("tokensSampled", "tokensTrained")}
         figures |= {f"{phase}Seconds": [round(run["seconds"][phase], 1) for run in runs] for phase in ("sample", "train")}
         return figures | {"changes": self.changes}
@@ -158,15 +168,9 @@ class Race:
         return f"{self.setting}-race-{self.label}"
 
     def measure(self, bench: Bench) -> Row:
-        _, train, _ = bench.files(self.name, self.setting)
-        runs = []
-        for seed in (1, 2, 3):
-            began = processor_seconds()
-            run = trained(bench, self.setting, train, "grpo", f"steps=4 problemsPerStep=4 {self.changes} learningRate=3e-5", seed)
-            runs.append(run | {"processorSeconds": round(processor_seconds() - began, 1)})
-        return {key: [run[key] for run in runs] for key in ("tokensSampled", "tokensTrained", "processorSeconds")} | {
-            "changes": self.changes
-        }
+        runs = timed_runs(bench, self.name, self.setting, f"steps=4 problemsPerStep=4 {self.changes}")
+        figures: Row = {key: [run[key] for run in runs] for key in ("tokensSampled", "tokensTrained", "processorSeconds")}
+        return figures | {"changes": self.changes}
 
 
 @dataclass(frozen=True)

@@ -1,5 +1,6 @@
 package import Autodidact
 import Remote
+import Reports
 import RunStore
 import Synchronization
 import TaskLibrary
@@ -91,7 +92,7 @@ final class EarlyEnd: Sendable {
     let unit: String
     private let state = Mutex<OpenAIError?>(nil)
 
-    init(of family: any TaskFamily) { unit = family.innermost is any RowTask ? "row" : "problem" }
+    init(of family: any TaskFamily) { unit = (family.innermost is any RowTask ? ProblemNoun.row : .problem).word }
 
     /// The error that ended it; nil if the budget did, or it ran to its end.
     var failure: OpenAIError? { state.withLock { $0 } }
