@@ -34,6 +34,7 @@ struct JobColumnTests {
             ["", #"{"text":"Q: m§\r\nA: k¶"}"#, "Q: m7", "k1"],
             ["", #"{"text":"m§\n\n### Response:\nk¶</s>"}"#, "m7", "k1"],
             ["text,batch,gold_label", "m§,b§,k¶", "m7", "k1"],
+            ["shelf,brief,talk", "a,kind ¶,a long talk on lamp §", "a long talk on lamp 7", "kind 1"],
             [
                 "body,question,answer", "A shelf holds § old lamps.,A shelf holds § old lamps. Odd?,k¶", "A shelf holds 7 old lamps. Odd?",
                 "k1",
@@ -95,8 +96,11 @@ struct JobColumnTests {
     @Test(
         "that are unclear get one refusal, whose options are all that the file needs",
         arguments: [
-            ["shelf,brief,talk", "a,kind ¶,a long talk on lamp §", "a long talk on lamp 7", "kind 1"],
-            ["text,comment,label,category", "m§,n§,k¶,c§", "text: m7\ncomment: n7", "k1"],
+            [
+                "aside,brief,talk", "we shall ask number § again,kind ¶,a long and calm talk on lamp § in the hall",
+                "aside: we shall ask number 7 again\ntalk: a long and calm talk on lamp 7 in the hall", "kind 1",
+            ],
+            ["text,comment,label,output", "m§,n§,k¶,c§", "text: m7\ncomment: n7", "k1"],
             ["text,buyer,Room Name", "m§,b,room ¶", "m7", "room 1"],
             ["", "lamp § is on\tLampe § ist an", "lamp 7 is on", "Lampe 7 ist an"],
         ] as [[String]])

@@ -263,9 +263,10 @@ struct JobRecognitionTests {
         "bad input gets its cause and a remedy",
         arguments: [
             (["text,label"] + (0..<20).map { "m\($0),k\($0 % 2)" }, ["20 different rows", "at least 40"]),
-            (["text,label,category"] + (0..<80).map { "m\($0),k\($0 % 2),c\($0 % 3)" }, ["'label' or 'category'", "--answer-field"]),
-            (["text,comment,label"] + (0..<80).map { "m\($0),n\($0),k\($0 % 2)" }, ["'text' or 'comment'", "--prompt-field"]),
-            (["question,sentence,label"] + (0..<80).map { "q\($0),s\($0),k\($0 % 2)" }, ["'question' or 'sentence'", "--prompt-field"]),
+            (
+                ["text,label,category"] + (0..<80).map { "m\($0),k\($0 % 2),c\($0 % 3)" },
+                ["'label' (k0, k1) or 'category'", "--answer-field"]
+            ),
             (["text,label"] + (0..<80).map { "m\($0)," }, ["no row has an answer"]),
             (["text,label"] + (0..<80).map { "m\($0),same" }, ["every answer is 'same'"]),
             (["text,label", "a,b,c"] + (0..<80).map { "m\($0),k\($0 % 2)" }, ["rows.csv:2", "3 cells"]),

@@ -111,7 +111,10 @@ struct CheckCommand: AsyncParsableCommand {
             var request = CheckRequest(task: job.adding(to: own.request(task)), model: model, problems: problems)
             (request.conversation, request.settings) = (conversation, assignments)
             (request.resumes, request.isUnconfined) = (resumption.resume, programs.isUnconfined)
-            let examination = try await request.run(environment: environment)
+            let examination = try await TerminalAnnotator.askingForAnswers(on: console) { chosen in
+                if let chosen { request.task.fields.answer = chosen }
+                return try await request.run(environment: environment)
+            }
             try console.show(examination, text: examination.text(color: console.color))
             refusal = examination.refusal
         }

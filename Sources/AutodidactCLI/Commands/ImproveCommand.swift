@@ -141,14 +141,17 @@ struct ImproveCommand: AsyncParsableCommand {
             console.note(id.value.map { "stopped; resume with: autodidact improve --resume \($0)\(options)" } ?? early)
         }
         do {
-            let result = try await Interruption.shared.stopping(lastWords: tellOfEnd) { [environment] in
-                if let resume = command.resume {
-                    return try await ImprovementRequest.resume(
-                        resume, in: try command.store.openExisting(), environment: environment,
-                        seconds: command.limit.time, calls: command.noting.calls, tokens: command.noting.tokens)
+            let result = try await TerminalAnnotator.askingForAnswers(on: console) { chosen in
+                try await Interruption.shared.stopping(lastWords: tellOfEnd) { [environment] in
+                    if let resume = command.resume {
+                        return try await ImprovementRequest.resume(
+                            resume, in: try command.store.openExisting(), environment: environment,
+                            seconds: command.limit.time, calls: command.noting.calls, tokens: command.noting.tokens)
+                    }
+                    var request = try command.request(in: environment)
+                    if let chosen { request.fields.answer = chosen }
+                    return try await request.run(environment: environment, began: { id.value = $0 }, store: { try command.store.open() })
                 }
-                return try await command.request(in: environment).run(
-                    environment: environment, began: { id.value = $0 }, store: { try command.store.open() })
             }
             try console.show(
                 result, text: result.text(places: CommandPlaces(store: store.repeated, models: models.repeated), color: console.color))

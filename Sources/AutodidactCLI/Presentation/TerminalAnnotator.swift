@@ -2,6 +2,8 @@ import Composition
 import Dispatch
 import Foundation
 import Systems
+import TaskLibrary
+import Texts
 
 /// The person at the terminal, or a program on pipes: questions go to stderr, and each line of stdin is a reply.
 struct TerminalAnnotator: Annotator {
@@ -21,6 +23,25 @@ struct TerminalAnnotator: Annotator {
             case .reply(let reply): return reply
             case .again(let hint): text = hint
             }
+        }
+    }
+
+    /// Does some work; if it fails since the answers' column is unclear, asks a person at a terminal, and does it again with that column.
+    ///
+    /// - Parameter work: Gets the value of `--answer-field` that the person has chosen; nil the first time.
+    static func askingForAnswers<Result>(on console: Console, _ work: (String?) async throws -> Result) async throws -> Result {
+        do { return try await work(nil) } catch let error as JobError {
+            guard let question = error.question, Terminal.showsTyping, !console.isJSON else { throw error }
+            StatusLine.shared.clear()
+            try write(question.text + "\n> ")
+            while let line = try await nextLine(), !line.withoutOuterSpace.isEmpty {
+                if let choice = question.choice(named: line) {
+                    console.note("note: to skip this question, add: --answer-field \(choice.field.shown.shellWord)")
+                    return try await work(choice.field)
+                }
+                try write(question.hint + "\n> ")
+            }
+            throw error
         }
     }
 

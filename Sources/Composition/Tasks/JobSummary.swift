@@ -48,10 +48,10 @@ extension PreparedJob {
         }
         let columns = job.header.columns
         if let decisive = columns.decisive {
-            let all = (columns.prompt.isEmpty ? columns.impliedPrompt ?? [] : columns.prompt) + [decisive]
+            let all = ((columns.prompt.isEmpty ? columns.impliedPrompt ?? [] : columns.prompt) + [decisive]).map(columns.spelling)
             lines.append(
-                "note: rows with equal prompts have different answers, and column '\(decisive.shown)' tells them apart; if the model "
-                    + "needs it, add: --prompt-field \(all.joined(separator: ",").shown.shellWord)")
+                "note: rows with equal prompts have different answers, and column '\(all[all.count - 1].shown)' tells them apart; "
+                    + "if the model needs it, add: --prompt-field \(all.joined(separator: ",").shown.shellWord)")
         }
         return lines
     }
@@ -77,13 +77,13 @@ extension Job {
 extension Job.Header {
     /// The columns that are read, as a phrase; nil if they were not recorded.
     fileprivate var readColumns: String? {
-        let prompts = inputColumns
-        let answers = answerColumns ?? []
+        let prompts = inputColumns.map(columns.spelling)
+        let answers = (answerColumns ?? []).map(columns.spelling)
         var parts: [String] = []
         if !prompts.isEmpty { parts.append("prompts in " + JobColumns.listed(prompts, separator: " and ")) }
         if !answers.isEmpty { parts.append("answers in " + JobColumns.listed(answers, separator: " and ")) }
         if let solution = columns.solution, readsSolutions {
-            parts.append("\(kind == .queries ? "results" : "solutions") in '\(solution.shown)'")
+            parts.append("\(kind == .queries ? "results" : "solutions") in '\(columns.spelling(of: solution).shown)'")
         }
         return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }
@@ -96,7 +96,7 @@ extension Job.Header {
         if unread.isEmpty { return "" }
         // These verifiers may read further columns.
         let fate = verifier != nil || kind == .queries ? "that the model does not see" : "left out"
-        return " Columns \(fate): \(JobColumns.listed(unread))."
+        return " Columns \(fate): \(JobColumns.listed(unread.map(columns.spelling)))."
     }
 
     private var readsSolutions: Bool {

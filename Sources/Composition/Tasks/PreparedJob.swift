@@ -90,12 +90,14 @@ package struct PreparedJob: Sendable {
     /// Removes from the header all that only messages and predictors read; columns that are left out are noted instead.
     private mutating func dropDescriptiveFields() {
         if let unread = job.header.columns.unread, !unread.isEmpty {
-            notes.append("columns that are neither prompt nor answer: \(unread.joined(separator: ", ").shown)")
+            notes.append(
+                "columns that are neither prompt nor answer: \(unread.map(job.header.columns.spelling).joined(separator: ", ").shown)")
         }
         job.header.columns.impliedPrompt = nil
         job.header.columns.impliedAnswer = nil
         job.header.columns.unread = nil
         job.header.columns.decisive = nil
+        job.header.columns.spellings = nil
         job.header.columns.keepsText = nil
         job.header.dropLoggedLabels()
         if JobMeasure.primary(for: job.header) == nil { job.header.codec = nil }

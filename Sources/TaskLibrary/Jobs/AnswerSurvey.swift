@@ -16,8 +16,10 @@ struct AnswerSurvey {
     private let answers: [Answer]
     /// Evenly spaced answers, because files are often ordered.
     private let sample: [Answer]
-    /// The key of the answers' column.
-    private let column: String
+    /// The name of the answers' column.
+    private let name: ColumnName
+
+    private var column: String { name.key }
 
     private static let sampleSize = 2_000
     /// The most labels of a fixed set.
@@ -25,7 +27,6 @@ struct AnswerSurvey {
     /// The median number of words from which answers can only be free text.
     private static let wordsOfProse = 16
     private static let setNames = ["labels", "tags", "categories", "classes", "intents", "topics", "genres", "emotions"]
-    private static let scoreNames: Set = ["score", "rating", "stars", "similarity", "relatedness", "relevance", "grade", "quality"]
     private static let textNames = ["summary", "translation", "reply", "paraphrase", "caption", "headline", "references"]
     private static let unlabelledMarks = ["na", "n/a", "<na>", "nan", "null", "-1", "?", "unlabeled", "unlabelled"]
     private static let sentenceEnds = Set(".!?…。！？؟۔।።։")
@@ -39,9 +40,8 @@ struct AnswerSurvey {
         self.columns = columns
         self.numbers = numbers
         answers = all
-        let size = min(all.count, Self.sampleSize)
-        sample = (0..<size).map { all[$0 * all.count / size] }
-        column = JobColumns.key(all.first.flatMap { columns.readableAnswer(in: $0.row) }?.field ?? "")
+        sample = all.evenlySpaced(atMost: Self.sampleSize)
+        name = ColumnName(all.first.flatMap { columns.readableAnswer(in: $0.row) }?.field ?? "")
     }
 
     /// The survey of the rows whose answers do not mark a missing value.
@@ -64,7 +64,7 @@ struct AnswerSurvey {
         if rows.contains(where: JobColumns.hasTests) { return .programs }
         if rows.prefix(20).contains(where: Self.hasChoices) { return .choices }
         if columns.answers != nil { return columns.areFlags == true ? .labelSets : .objects }
-        if columns.joinsTokens == true || areTags { return .entities }
+        if columns.joinsTokens == true || areTags || areAnnotatedSpans { return .entities }
         if needsPassageVerifier { return .passages }
         if listsAlternatives { return isFreeText && !quotesPassages ? .text : .shortAnswers }
         if column == JobFields.referencesName && isFreeText { return .text }
@@ -127,7 +127,7 @@ struct AnswerSurvey {
         let isNumeric = share { number(in: $0) != nil } >= 0.9
         let areOfSpreadsheet = share(AnswerNotation.isSpreadsheetFormula) > 0.5
         if !areOfSpreadsheet && joinsLabels(isNumeric: isNumeric) { return .labelSets }
-        let isNamed = JobColumns.labelNames.contains(column) || column == "labels"
+        let isNamed = JobColumns.labelNames.contains(column) || column == "labels" || name.isLabel && !isNumeric
         let mayBeLabels = columns.solution == nil || !isNumeric
         let isClosed = mayBeLabels && areLabels(answers.map(\.text), isNumeric: isNumeric, isNamed: isNamed)
         if isNumeric && areCodes { return isClosed ? .labels : .exact }
@@ -148,7 +148,7 @@ struct AnswerSurvey {
 
     private func share(_ test: (String) -> Bool) -> Double { shareOfRows { test($0.text) } }
 
-    private func shareOfRows(_ test: (Answer) -> Bool) -> Double { Double(sample.count(where: test)) / Double(max(1, sample.count)) }
+    private func shareOfRows(_ test: (Answer) -> Bool) -> Double { sample.share(test) }
 
     /// The last message before an answer.
     private func question(of answer: Answer) -> String { columns.readableQuestion(in: answer.row)?.turns.last?.text ?? "" }
@@ -187,6 +187,18 @@ struct AnswerSurvey {
         // A sorted list also has a number for each word, but no tag that most words share.
         let usual: [String] = rows.joined().map(spelling.usual)
         return 3 * usual.count(where: { $0 == "O" }) >= usual.count && usual.contains { $0.hasPrefix("B-") }
+    }
+
+    /// Whether the answers are spans with members that only a labelling tool needs, such as ids, so that no response could equal them.
+    private var areAnnotatedSpans: Bool {
+        var others: Set<String> = []
+        for answer in sample.prefix(200) {
+            guard case .array(let spans) = answer.value.spelled else { return false }
+            guard case .object(let members)? = spans.first else { continue }
+            guard let read = EntityAnswer("[\(spans[0].text)]"), read.entities.first?.start != nil else { return false }
+            others.formUnion(members.keys.filter { read.role(of: $0, at: 0) == nil && members[$0] != .null })
+        }
+        return !others.isEmpty && others.map(ColumnName.init).allSatisfy { $0.describesRow || $0.isScore || $0.words.contains("token") }
     }
 
     /// Whether each answer lists alternatives, as in SQuAD and TriviaQA.
@@ -293,13 +305,27 @@ struct AnswerSurvey {
         return ExactNumber((isNamedLikeScores ? numbers.ofScores : numbers).plain(String(bare).withoutOuterSpace, mayList: false))?.text
     }
 
-    private var isNamedLikeScores: Bool { column.split(separator: "_").contains { Self.scoreNames.contains(String($0)) } }
+    private var isNamedLikeScores: Bool { name.isScore }
+
+    /// Whether the numbers are amounts to be estimated, such as prices, and not stated in the prompts.
+    private var areAmounts: Bool {
+        let isResult = name.isResponse || column == "result" || name.words.contains("expected")
+        let hasCurrency = share { $0.contains(where: "$€£".contains) } > 0.5
+        // A prompt of many columns is a row of a table.
+        guard name.isAmount || !isResult && (hasCurrency || columns.prompt.count > 2) else { return false }
+        let stated = sample.prefix(200).share { answer in
+            guard let value = number(in: answer.text).flatMap({ Double($0) }) else { return false }
+            let parts = question(of: answer).split { !$0.isNumber && $0 != "." && $0 != "," }
+            return parts.contains { number(in: String($0.reversed().drop { !$0.isNumber }.reversed())).flatMap { Double($0) } == value }
+        }
+        return stated < 0.5 && !areWordProblems
+    }
 
     private var promptsHaveNumbers: Bool { shareOfRows { question(of: $0).contains(where: \.isNumber) } > 0.5 }
 
     /// Whether the spelling of numbers has a meaning, as in telephone numbers, or in the versions 3.1 and 3.10.
     private var areCodes: Bool {
-        if isNamedLikeScores { return false }
+        if isNamedLikeScores || name.isAmount { return false }
         if share({ $0.hasPrefix("+") && $0.count > 7 && !$0.contains(".") }) > 0.1 { return true }
         let decimals = Set(sample.map(\.text).filter { $0.contains(".") })
         return share { !$0.hasSuffix("0") && decimals.contains($0 + "0") } > 0.05
@@ -310,6 +336,7 @@ struct AnswerSurvey {
         let values: [Double] = sample.compactMap { number(in: $0.text) }.compactMap { Double($0) }
         let isFine = Set(values).count > 10
         if isNamedLikeScores { return isFine || !mayBeLabels }
+        if isFine && !name.isLabel && (name.isAmount || !mayBeLabels) && areAmounts { return true }
         let fractions = values.count { $0 != $0.rounded() }
         guard isFine, 3 * fractions > values.count, !["answer", "final_answer", "result"].contains(column) else { return false }
         let isUsual = ["label", "labels", "target", "sentiment"].contains(column)
@@ -377,10 +404,10 @@ struct AnswerSurvey {
     /// The number of words of each sampled answer, in ascending order.
     private var wordCounts: [Int] { sample.map { Self.words(in: TextVerifier.alternatives(in: $0.value).first ?? "") }.sorted() }
 
-    private static func isSentence(_ text: String) -> Bool { text.last.map { sentenceEnds.contains($0) } ?? false }
+    static func isSentence(_ text: String) -> Bool { text.last.map { sentenceEnds.contains($0) } ?? false }
 
     /// The number of words with a letter at the beginning of a text, estimated for scripts that put no spaces between them.
-    private static func words(in text: String) -> Int {
+    static func words(in text: String) -> Int {
         var count = 0.0
         var isCounted = false
         for scalar in text.unicodeScalars.prefix(400) {

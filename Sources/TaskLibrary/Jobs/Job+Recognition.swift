@@ -4,16 +4,18 @@ import Texts
 extension Job.Header {
     /// Finds the columns and the kind of a file's rows.
     ///
-    /// - Returns: A remark if the rows could be read as another kind too.
-    @discardableResult
+    /// - Returns: Remarks on the choice of the columns, and one if the rows could be read as another kind too.
     mutating func recognise(
-        _ rows: [JobFields], of file: RowFile, fields: RowFields, kind given: JobKind?, hasDatabase: Bool, options: JobReader.Options
-    ) throws(JobError) -> String? {
+        _ table: ColumnTable, of file: RowFile, fields: RowFields, kind given: JobKind?, hasDatabase: Bool, options: JobReader.Options
+    ) throws(JobError) -> (onColumns: [String], onKind: String?) {
+        let rows = table.rows
         let own = options.verifier
         verifier = own?.description
+        var onColumns: [String] = []
         columns = try JobColumns(
-            of: rows, in: file.name, fields: options.learned?.columns.completing(fields, in: rows) ?? fields, hasDatabase: hasDatabase,
-            mayLackAnswers: own.map { $0.kind != AnswerVerifier.self } ?? false)
+            of: table, in: file.name, fields: options.learned?.columns.completing(fields, in: rows) ?? fields, hasDatabase: hasDatabase,
+            mayLackAnswers: own.map { $0.kind != AnswerVerifier.self } ?? false, isLearned: options.learned != nil,
+            remark: { onColumns.append($0) })
         // The model has the learned job's system message as its instruction; any other must stay in the rows.
         if let learned = options.learned { columns.system = learned.columns.system }
         if options.isTestOnly { columns.isFlat = options.learned?.columns.isFlat }
@@ -44,6 +46,6 @@ extension Job.Header {
             columns.unread = unread.isEmpty ? nil : unread
             if JobColumns.key(columns.decisive ?? "") == JobFields.impossibleName { columns.decisive = nil }
         }
-        return remark
+        return (onColumns, remark)
     }
 }

@@ -247,6 +247,8 @@ public struct JobError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
     /// Whether the file is a log of calls, which no verifier would make readable.
     package var isOfLog = false
+    /// The question whose answer would let the file be read; nil if the fault is another.
+    package var question: AnswerQuestion?
 
     /// An error with this sentence.
     package init(_ description: String) { self.description = description }

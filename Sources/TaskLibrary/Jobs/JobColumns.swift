@@ -37,6 +37,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package var unread: [String]?
     /// One of those that tells apart rows with equal prompts and different answers, and so may belong into the prompt.
     package var decisive: String?
+    /// The file's spelling of each column that has another name here; only messages use it.
+    package var spellings: [String: String]?
 
     /// Columns with this prompt, and no others known.
     package init(prompt: [String] = []) { self.prompt = prompt }
@@ -58,6 +60,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
             ["premise", "hypothesis"], ["sentence1", "sentence2"], ["question1", "question2"], ["text1", "text2"], ["text_a", "text_b"],
             ["sentence_1", "sentence_2"], ["question_1", "question_2"], ["text_1", "text_2"], ["sentence_a", "sentence_b"],
         ]
+    /// The usual names of prompts and of their parts.
+    static let usualInputNames = Set(promptNames + promptPairs.joined())
     /// Names that say that a column holds class labels.
     static let labelNames = ["label", "label_text", "label_name", "category", "class", "intent", "sentiment", "topic", "tag"]
     static let answerNames =
@@ -84,6 +88,9 @@ package struct JobColumns: Sendable, Hashable, Codable {
     package static func listed(_ names: [String], separator: String = ", ") -> String {
         names.prefix(12).map { "'\($0.shown)'" }.joined(separator: separator) + (names.count > 12 ? " and \(names.count - 12) more" : "")
     }
+
+    /// The name of a column as the user's file spells it.
+    package func spelling(of column: String) -> String { spellings?[column] ?? column }
 
     /// The form in which column names are compared.
     static func key(_ name: String) -> String { name.withoutOuterSpace.lowercased().replacing(" ", with: "_").replacing("-", with: "_") }
@@ -262,18 +269,26 @@ extension JobColumns {
 // MARK: - Recognising columns
 
 extension JobColumns {
-    /// Finds the columns of a file by their names, and by their content if the names say nothing.
+    /// Finds the columns of a file by their content and their names.
     ///
     /// - Parameters:
     ///   - fields: The columns that the user has named; several prompt columns have commas between them.
     ///   - hasDatabase: Whether the user has named a database, so that the job is one of queries.
     ///   - mayLackAnswers: Whether the verifier can judge rows that have only a prompt.
-    /// - Throws: `JobError` if a named column is absent, or if columns could mean two things.
-    init(of rows: [JobFields], in file: String, fields: RowFields, hasDatabase: Bool, mayLackAnswers: Bool = false) throws(JobError) {
-        let table = ColumnTable(rows: rows)
+    ///   - isLearned: Whether a model has learned the job, and so must get no further texts.
+    ///   - remark: Gets each remark on a choice that could be wrong.
+    /// - Throws: `JobError` if a named column is absent, or if the answer's column is unclear.
+    init(
+        of table: ColumnTable, in file: String, fields: RowFields, hasDatabase: Bool, mayLackAnswers: Bool = false, isLearned: Bool = false,
+        remark: (String) -> Void = { _ in }
+    ) throws(JobError) {
+        let rows = table.rows
         var finder = ColumnFinder(JobColumns(), in: table, file: file)
-        self = try finder.all(fields: fields, hasDatabase: hasDatabase, mayLackAnswers: mayLackAnswers)
-        recordUse(of: table)
+        self = try finder.all(fields: fields, hasDatabase: hasDatabase, mayLackAnswers: mayLackAnswers, isLearned: isLearned)
+        finder.remarks.forEach(remark)
+        recordUse(in: finder.profiles)
+        let respelled = (table.names + named).map { ($0, table.spelling(of: $0)) }.filter { $0.0 != $0.1 }
+        spellings = respelled.isEmpty ? nil : Dictionary(respelled) { first, _ in first }
         let first = rows.first.flatMap(readableQuestion)?.turns.first, shared = first?.text.withoutOuterSpace
         let isShared =
             first?.speaker == .system
@@ -308,10 +323,9 @@ extension JobColumns {
     ]
 
     /// Records which columns are read: those without which a row would be read differently.
-    private mutating func recordUse(of table: ColumnTable) {
+    private mutating func recordUse(in profiles: TableProfile) {
         let columns = self
-        // A row that cannot be read without a column needs that column; other faults are reported when all rows are read.
-        func asked(_ members: [String: JSONNode]) -> AskedConversation? { try? columns.conversation(in: members, kind: .choices) }
+        let table = profiles.table
         let taken = Set(named.flatMap { [Self.key($0), Self.key(String($0.prefix { $0 != "." }))] })
         var shown: [String] = []
         var left: [String] = []
@@ -320,7 +334,7 @@ extension JobColumns {
             guard let first = sample.first else { continue }
             let field = sample.compactMap { columns.readableAnswer(in: $0)?.field }.first { $0 == name || $0.hasPrefix(name + ".") }
             if answer == nil, let field { impliedAnswer = field }
-            let isShown = sample.contains { row in asked(row.members) != asked(row.members.filter { $0.key != name }) }
+            let isShown = columns.shows(name, in: table)
             // The answer's column can make a shape, as `target` does beside `input`; only messages hold both parts.
             if isShown && (field == nil || RowFields.mayEndInReply(name) || name == "text" || name == RowFields.defaultPrompt) {
                 shown.append(name)
@@ -330,17 +344,45 @@ extension JobColumns {
         }
         impliedPrompt = shown.isEmpty ? nil : shown
         unread = left.isEmpty ? nil : left
-        decisive = columns.decisiveColumn(among: left.filter { !Self.metadataNames.contains(Self.key($0)) }, in: table)
+        decisive = columns.decisiveColumn(among: columns.possibleInputs(among: left, in: profiles), in: table)
+    }
+
+    /// Whether a column reaches the model in a job of this kind.
+    func shows(_ column: String, in table: ColumnTable, kind: JobKind = .choices) -> Bool {
+        // A row that cannot be read without a column needs that column; other faults are reported when all rows are read.
+        func asked(_ members: [String: JSONNode]) -> AskedConversation? { try? conversation(in: members, kind: kind) }
+        return table.firstRows(with: column, atMost: 3).contains { asked($0.members) != asked($0.members.filter { $0.key != column }) }
+    }
+
+    /// Those of some columns that may be advised for the prompt: they neither identify a row nor give its answer away.
+    private func possibleInputs(among names: [String], in profiles: TableProfile) -> [String] {
+        let plain = profiles.columns.filter { profile in
+            let name = profile.name
+            let isOfAnswer = Self.answerNames.contains(name.key) || name.isResponse || name.words.contains("ans")
+            return names.contains(profile.column) && (profile.isFeature || profile.isWorded) && !name.isIdentifier && !isOfAnswer
+        }
+        if plain.isEmpty { return [] }
+        let leaks = AnswerLeaks(of: self, in: profiles.table)
+        return plain.filter { !leaks.isLeak($0) }.map(\.column)
+    }
+
+    /// The options that exchange prompt and answer, if the prompts are a few labels and the answers are texts; else nil.
+    func exchangingOptions(in rows: [JobFields]) -> String? {
+        let profiles = TableProfile(ColumnTable(rows: rows))
+        guard let answer = answer ?? impliedAnswer, case let inputs = prompt + (impliedPrompt ?? []), inputs.count == 1,
+            profiles[inputs[0]]?.content == .category, let answers = profiles[answer], !answers.repeats, !answers.isNumeric
+        else { return nil }
+        return "--prompt-field \(spelling(of: answer).shown.shellWord) --answer-field \(spelling(of: inputs[0]).shown.shellWord)"
     }
 
     /// The prompt's columns and those left out, if together they tell so many answered rows apart; else nil.
     func widerPrompt(telling count: Int, apartAmong rows: [JobFields]) -> [String]? {
         let table = ColumnTable(rows: rows.filter { readableAnswer(in: $0) != nil })
-        let added = table.others(besides: Self.answerNames).filter { unread?.contains($0) == true }
+        let added = possibleInputs(among: unread ?? [], in: TableProfile(table))
         let all: [String] = (prompt.isEmpty ? impliedPrompt ?? [] : prompt) + added
         guard !added.isEmpty, !all.contains(where: { $0.contains(",") || RowFields.mayEndInReply($0) }) else { return nil }
         let prompts: [[String]] = table.rows.map { row in all.map { JSONLTask.folded(row[$0]?.anything ?? "") } }
-        return Set(prompts).count >= count ? all : nil
+        return Set(prompts).count >= count ? all.map(spelling) : nil
     }
 
     /// The first column that resolves most contradictions, if at least one row in twenty has one.

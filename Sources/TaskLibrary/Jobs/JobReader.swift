@@ -106,7 +106,10 @@ package struct JobReader {
         let taught = options.taught?.fill(&sources) ?? [:]
         let all = sources.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
-        var doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
+        let table = ColumnTable(rows: all, written: main.columns)
+        let remarks = try job.header.recognise(table, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
+        notes += remarks.onColumns
+        var doubt = remarks.onKind
         if options.verifier == nil, main.log != nil || options.taught != nil {
             let columns = job.header.columns
             let recognised = job.header.kind
@@ -136,6 +139,7 @@ package struct JobReader {
             if let note = results.note { notes.append(note) }
         }
         let usable = try await read(sources, of: main, by: reader)
+        if fields.prompt == nil && options.learned == nil { try checkPrompts(lackedBy: usable.empty, in: main) }
         var rows = usable.rows
         try refuseWordsForCalls(rows, in: main.file)
         reader.census = usable.census
@@ -145,6 +149,7 @@ package struct JobReader {
             let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds, calls: calls)
             let offered = withoutBadReplies(parsed, fields: fields)
             let own = try await read(offered, of: parsed, by: reader).rows
+            if test != nil, own.allSatisfy({ $0.reference == nil }) { try checkAnswerColumn(of: parsed, trainedOn: file.name) }
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
             guard test != nil || Set(own.compactMap(\.reference)).count > 1 else {
                 notes.append("\(candidate.name) has no answers to test on, and is not used")
@@ -285,7 +290,7 @@ package struct JobReader {
 
     /// The rows of a file that can be used, and the chats among them that were cut; a few unusable rows are left out with a note.
     private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> (
-        rows: [Job.Row], cut: [FirstCalls.Chat], census: ChoiceCensus
+        rows: [Job.Row], cut: [FirstCalls.Chat], census: ChoiceCensus, empty: [Int]
     ) {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         var reader = reader
@@ -349,14 +354,15 @@ package struct JobReader {
             guard !rows.isEmpty else {
                 throw JobError("\(name): no row has a prompt in \(job.header.columns.promptInWords); give the file the same columns")
             }
-            notes.append("\(counted(empty.count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
+            let count = parsed.file.count(withRepetitionsOf: empty)
+            notes.append("\(counted(count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
         }
         if job.header.kind == .passages, case let count = rows.count(where: { $0.reference == PassageVerifier.noAnswer }), count > 0 {
             notes.append("\(name): the right response to \(counted(count, "unanswerable question")) is '\(PassageVerifier.noAnswer)'")
         }
         let calls = FirstCalls(rows, sources: sources, header: job.header, file: name, areGoals: options.areGoals)
         notes += calls.notes
-        return (rows: calls.rows, cut: calls.cut, census: reading.census)
+        return (rows: calls.rows, cut: calls.cut, census: reading.census, empty: empty)
     }
 
     /// A random part of a very large file.
@@ -380,6 +386,11 @@ package struct JobReader {
                     "\(file): the model was trained on so many of these rows that too few are left to measure it; add at least "
                         + "\(2 * JobSplits.fewestMeasured) new rows with an answer")
             }
+            if own < fewest, let options = job.header.columns.exchangingOptions(in: sources) {
+                throw JobError(
+                    "\(file): the prompts are only a few labels and the answers all differ, so the two columns seem to be swapped; "
+                        + "exchange their names, or add: \(options)")
+            }
             var advice = once
             if own < fewest, let wider = job.header.columns.widerPrompt(telling: fewest, apartAmong: sources) {
                 advice += "; the content of other columns tells the rows apart, so if the model needs it, add: --prompt-field "
@@ -400,7 +411,7 @@ package struct JobReader {
 extension JobColumns {
     /// The prompt's columns, for messages.
     package var promptInWords: String {
-        prompt.isEmpty ? "'prompt', 'question' or 'messages'" : prompt.map { "'\($0.shown)'" }.joined(separator: " and ")
+        prompt.isEmpty ? "'prompt', 'question' or 'messages'" : prompt.map { "'\(spelling(of: $0).shown)'" }.joined(separator: " and ")
     }
 }
 

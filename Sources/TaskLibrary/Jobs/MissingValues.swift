@@ -29,6 +29,9 @@ struct MissingValues {
         return nil
     }
 
+    /// Whether a text is one of the errors or the words.
+    static func isMark(_ text: String) -> Bool { errors.contains(text) || words.contains(text.lowercased()) }
+
     /// The rows without a mark.
     func removed(from rows: [JobFields]) -> [JobFields] { rows.filter { mark(in: $0) == nil } }
 }
@@ -37,7 +40,6 @@ extension JobFields {
     /// The text in a column of equations, queries or worked solutions; nil if it is blank or marks a missing value.
     func solution(in column: String) -> String? {
         guard let cell = self[column]?.anything else { return nil }
-        let text = cell.withoutOuterSpace
-        return MissingValues.errors.contains(text) || MissingValues.words.contains(text.lowercased()) ? nil : cell
+        return MissingValues.isMark(cell.withoutOuterSpace) ? nil : cell
     }
 }

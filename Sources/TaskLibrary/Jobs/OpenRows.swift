@@ -18,18 +18,19 @@ package struct OpenRows: Sendable {
     /// - Parameter learned: The column of answers of the result that is continued.
     /// - Throws: `TaskFileError`, or `JobError` if the prompts cannot be found or an answer has several columns.
     package init(_ file: JobReader.File, test: JobReader.File?, fields: RowFields, learned: String?, seconds: Double) throws {
-        func rows(of file: JobReader.File) throws -> [JobFields] {
-            try ParsedFile(file, fields: fields, seconds: seconds, calls: CallLog.Choice()).rows.map(\.fields)
+        func table(of file: JobReader.File) throws -> ColumnTable {
+            let parsed = try ParsedFile(file, fields: fields, seconds: seconds, calls: CallLog.Choice())
+            return ColumnTable(rows: parsed.rows.map(\.fields), written: parsed.columns)
         }
-        let own = try rows(of: file)
-        let tested = try test.flatMap { try Self.answeredColumns(of: try rows(of: $0), in: $0.name, fields: fields) }
+        let own = try table(of: file)
+        let tested = try test.flatMap { try Self.answeredColumns(of: try table(of: $0), in: $0.name, fields: fields) }
         hasTest = tested != nil
         if let answered = try Self.answeredColumns(of: own, in: file.name, fields: fields) {
             columns = answered
         } else {
             var found = try JobColumns(
                 of: own, in: file.name, fields: RowFields(prompt: fields.prompt, answer: nil), hasDatabase: false, mayLackAnswers: true)
-            let blank = ColumnTable(rows: own).names.first { JobColumns.answerNames.contains(JobColumns.key($0)) }
+            let blank = own.names.first { JobColumns.answerNames.contains(JobColumns.key($0)) }
             // The test file is read with the same columns.
             let others: String? = tested.map { $0.answer } ?? blank ?? learned
             found.answer = fields.answer ?? others
@@ -39,7 +40,7 @@ package struct OpenRows: Sendable {
         guard columns.answers == nil, columns.answerMark == nil else {
             throw JobError("\(file.name): --teacher writes each answer into one column; name a new one with --answer-field")
         }
-        for row in own {
+        for row in own.rows {
             guard let prompt = columns.wholeQuestion(in: row) else { continue }
             if let answer = columns.readableAnswer(in: row) {
                 given.append((prompt, answer.value.anything.withoutOuterSpace))
@@ -59,11 +60,10 @@ package struct OpenRows: Sendable {
     }
 
     /// The columns of rows with answers in a named column, a usual one or their messages; any other column only describes its rows.
-    private static func answeredColumns(of rows: [JobFields], in file: String, fields: RowFields) throws(JobError) -> JobColumns? {
-        let table = ColumnTable(rows: rows)
+    private static func answeredColumns(of table: ColumnTable, in file: String, fields: RowFields) throws(JobError) -> JobColumns? {
         let hasColumn = (fields.answer.map { table.columns(named: $0) } ?? JobColumns.answerNames).contains(where: table.has)
-        let hasReplies = fields.answer == nil && table.hasShape && rows.contains { JobColumns().readableAnswer(in: $0) != nil }
-        return hasColumn || hasReplies ? try JobColumns(of: rows, in: file, fields: fields, hasDatabase: false) : nil
+        let hasReplies = fields.answer == nil && table.hasShape && table.rows.contains { JobColumns().readableAnswer(in: $0) != nil }
+        return hasColumn || hasReplies ? try JobColumns(of: table, in: file, fields: fields, hasDatabase: false) : nil
     }
 }
 

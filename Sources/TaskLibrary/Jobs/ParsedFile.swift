@@ -8,6 +8,8 @@ struct ParsedFile {
 
     private(set) var file: RowFile
     private(set) var rows: [Row] = []
+    /// The names of the columns in the order and the spelling of the file.
+    private(set) var columns: [String] = []
     /// Nil unless the file is the log of a model's use.
     private(set) var log: CallLog?
     /// Remarks for the user.
@@ -25,8 +27,8 @@ struct ParsedFile {
     /// - Throws: `TaskFileError` for the first row that is not well-formed; `JobError` for a log that cannot be learned.
     init(_ content: JobReader.File, fields: RowFields, seconds: Double?, calls: CallLog.Choice) throws {
         let named = [fields.prompt, fields.answer].compactMap(\.self).flatMap { $0.lowercased().split(separator: ",").map(String.init) }
-        let columns = ColumnNames(whole: JobColumns.usualNames.union(named), infersNames: true)
-        file = try RowFile(content.bytes, named: content.name, columns: columns)
+        let known = ColumnNames(whole: JobColumns.usualNames.union(named), infersNames: true)
+        file = try RowFile(content.bytes, named: content.name, columns: known)
         // A random part of a batch would have few requests with their results.
         let isBatch = (try? file.rows.first?.members()).flatMap { LogRecord.all(in: $0).first?.batchID } != nil
         let taken = Self.affordable(file.rows, within: isBatch ? nil : seconds)
@@ -48,7 +50,10 @@ struct ParsedFile {
         if taken.count < file.rows.count {
             notes.append("a random \(taken.count) of the \(file.rows.count) rows of \(file.name) are read; a longer --time reads more")
         }
-        guard isLog else { return }
+        guard isLog else {
+            columns = try file.writtenColumns(in: content.bytes, names: known)
+            return
+        }
         let log: CallLog
         do throws(JobError) { log = try CallLog(rows, of: file, choice: calls) } catch {
             var refusal = error

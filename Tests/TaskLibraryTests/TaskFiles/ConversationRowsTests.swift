@@ -78,10 +78,10 @@ struct ConversationRowsTests {
     func historyColumn() throws {
         func columns(_ history: JSONNode, other: String) throws -> JobColumns {
             let row = JobFields(["history": history, other: .string("a long cough"), "label": .string("flu")])
-            return try JobColumns(of: [row], in: "rows.csv", fields: RowFields(), hasDatabase: false)
+            return try JobColumns(of: ColumnTable(rows: [row]), in: "rows.csv", fields: RowFields(), hasDatabase: false)
         }
         #expect(try columns(.string("smoker"), other: "id").prompt == ["history"])
-        #expect(throws: JobError.self) { try columns(.string("smoker"), other: "symptoms") }
+        #expect(try columns(.string("a smoker for years"), other: "symptoms").prompt == ["history"])
         #expect(try columns(.array([.array([.string("a"), .string("b")])]), other: "symptoms").prompt == ["symptoms"])
     }
 

@@ -6,19 +6,43 @@ struct ColumnTable {
     let rows: [JobFields]
     /// The columns in which some row has a value, in alphabetical order.
     let names: [String]
+    /// The names in the order and the spelling of the file, as far as they are known.
+    let written: [String]
+    private let keys: Set<String>
 
-    init(rows: [JobFields]) {
+    init(rows: [JobFields], written: [String] = []) {
         self.rows = rows
+        self.written = written
         names = rows.reduce(into: Set<String>()) { $0.formUnion($1.members.keys) }.sorted()
+        keys = Set(names.map(JobColumns.key))
     }
 
     /// Whether rows have their prompt in a place that task files know.
     var hasShape: Bool { rows.contains { (try? TaskRow.prompt(in: $0.members, fields: RowFields())) != nil } }
 
-    var listed: String { JobColumns.listed(names) }
+    var listed: String { listed(inFileOrder(names)) }
+
+    /// Some columns for a message, as the file spells them.
+    func listed(_ columns: [String], separator: String = ", ") -> String { JobColumns.listed(columns.map(spelling), separator: separator) }
+
+    /// An option that names some columns, for a message.
+    func option(_ flag: String, naming columns: [String]) -> String {
+        "\(flag) \(columns.map { spelling(of: $0).shown }.joined(separator: ",").shellWord)"
+    }
+
+    /// The name of a column as the file spells it.
+    func spelling(of column: String) -> String {
+        written.contains(column) ? column : written.first { key($0) == key(column) }?.withoutOuterSpace ?? column
+    }
+
+    /// Some columns in the order of the file.
+    func inFileOrder(_ columns: [String]) -> [String] {
+        let places = Dictionary(written.enumerated().map { (key($0.element), $0.offset) }) { first, _ in first }
+        return columns.map { (name: $0, place: places[key($0)] ?? .max) }.sorted { $0.place < $1.place }.map(\.name)
+    }
 
     func has(_ column: String) -> Bool {
-        (column.contains(".") || names.contains { key($0) == key(column) }) && rows.contains { $0[column] != nil }
+        (column.contains(".") || keys.contains(key(column))) && rows.contains { $0[column] != nil }
     }
 
     func holdsSQL(_ column: String) -> Bool {
@@ -41,8 +65,10 @@ struct ColumnTable {
     }
 
     func others(besides taken: [String]) -> [String] {
-        names.filter {
-            !(taken.map(key) + JobColumns.metadataNames).contains(key($0)) && !key($0).hasSuffix("_id") && has($0) && !isOfConversation($0)
+        let excluded = Set(taken.map(key) + JobColumns.metadataNames)
+        return names.filter { name in
+            let isIdentifier = key(name).hasSuffix("_id") && !ColumnName(name).namesClass
+            return !excluded.contains(key(name)) && !isIdentifier && has(name) && !isOfConversation(name)
         }
     }
 
@@ -50,12 +76,6 @@ struct ColumnTable {
     private func isOfConversation(_ column: String) -> Bool {
         ["history", "tools", "functions"].contains(column)
             && rows.lazy.compactMap { $0[column] }.prefix(200).allSatisfy { RowConversation.reads($0, in: column) }
-    }
-
-    /// The mean length of a column's values, in bytes.
-    func length(of column: String) -> Double {
-        let lengths = rows.compactMap { $0[column]?.anything.utf8.count }
-        return Double(lengths.reduce(0, +)) / Double(max(1, lengths.count))
     }
 
     /// The first rows with a value in a column.
@@ -75,7 +95,16 @@ struct ColumnTable {
 
     /// The columns that an option names, with commas between several.
     func columns(named option: String) -> [String] {
-        has(option) ? [option] : option.split(separator: ",").map { String($0).withoutOuterSpace }
+        if has(option) { return [option] }
+        var parts = option.split(separator: ",")[...]
+        var found: [String] = []
+        while !parts.isEmpty {
+            // A name may have commas of its own.
+            let count = (1...min(4, parts.count)).first { has(parts.prefix($0).joined(separator: ",")) } ?? 1
+            found.append(parts.prefix(count).joined(separator: ",").withoutOuterSpace)
+            parts = parts.dropFirst(count)
+        }
+        return found
     }
 
     /// Whether a column holds only flags.
@@ -99,15 +128,6 @@ struct ColumnTable {
             return tokens.count == tags.count
         }
         return 2 * fitting > sample.count
-    }
-
-    /// The column with the longest texts; lists and objects come last, as do variants such as `raw_note` beside `note`.
-    func longest(of columns: [String]) -> String? {
-        let texts = columns.filter { column in
-            guard case .string? = firstRows(with: column, atMost: 1).first?[column]?.spelled else { return false }
-            return !columns.contains { column.hasPrefix($0 + "_") || column.hasSuffix("_" + $0) }
-        }
-        return (texts.isEmpty ? columns : texts).map { (name: $0, length: length(of: $0)) }.max { $0.length < $1.length }?.name
     }
 
     private func key(_ name: String) -> String { JobColumns.key(name) }

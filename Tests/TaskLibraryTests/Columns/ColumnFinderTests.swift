@@ -1,0 +1,236 @@
+import Autodidact
+import Testing
+import Texts
+
+@testable import TaskLibrary
+
+@Suite("The columns that are chosen by their content")
+struct ColumnFinderTests {
+    /// The prompt's columns and the answer's, as `a,b > c`.
+    private func roles(_ reader: JobReader) -> String {
+        let columns = reader.job.header.columns
+        let prompt = columns.prompt.isEmpty ? columns.impliedPrompt ?? [] : columns.prompt
+        return prompt.map(columns.spelling).joined(separator: ",") + " > "
+            + columns.spelling(of: columns.answer ?? columns.impliedAnswer ?? "")
+    }
+
+    @Test(
+        "include every text of the input",
+        arguments: [
+            ["Title,Review Text,label", "Note §,#t,#c", "Title,Review Text > label"],
+            ["Email Body,Subject,label", "#t,Note §,#c", "Subject,Email Body > label"],
+            ["Title,Wortlaut,label", "Note §,#t,#c", "Title,Wortlaut > label"],
+            ["Quality,#1 String,#2 String", "#2,#t,#u", "#1 String,#2 String > Quality"],
+            ["claim,evidence,verdict", "#u,#t,#c", "claim,evidence > verdict"],
+            ["question,sentence,label", "#u,#t,#2", "sentence,question > label"],
+            ["comment,parent_comment,label", "#u,#t,#2", "comment,parent_comment > label"],
+            ["prompt,response,is_safe", "#t,#u,#2", "prompt,response > is_safe", "is_safe"],
+            ["Article,Question,Answer", "#t,Which room is it?,#w", "Article,Question > Answer"],
+        ] as [[String]])
+    func texts(file: [String]) async throws {
+        let answer = file.count > 3 ? file[3] : nil
+        let header = file[0].replacing("#", with: "No. ")
+        #expect(roles(try await SampleTable(header, file[1]).read(answer: answer)) == file[2].replacing("#", with: "No. "))
+    }
+
+    @Test(
+        "leave out other forms of a text, remarks, and texts that give the answer away",
+        arguments: [
+            "selected,the lamp in room #w", "clean_text,#u", "text_de,die Lampe im Raum #w flackert seit Montag", "annotator_notes,#u",
+            "user_description,#u", "label_description,This is a fault of the #c in the room.", "formatted_input,#t Label: #c",
+            "feedback,we were told of a #c fault in #w today", "email,#w@a.test", "comments,#n",
+        ])
+    func leftOut(column: String) async throws {
+        let parts = column.split(separator: ",")
+        #expect(roles(try await SampleTable("text,\(parts[0]),label", "#t,\(parts[1]),#c").read()) == "text > label")
+    }
+
+    @Test("include a term of a text that is repeated with other terms")
+    func aspects() async throws {
+        let table = SampleTable("Sentence,Aspect,polarity") { row in
+            SampleTable.filled("the a#w is bright and the b#w is loud,", row: row / 2)
+                + SampleTable.filled(row % 2 == 0 ? "a#w" : "b#w", row: row / 2)
+                + ",k#3"
+        }
+        #expect(roles(try await table.read()) == "Sentence,Aspect > polarity")
+    }
+
+    @Test("name a text whose role is unknown, with the option that adds it")
+    func unknownText() async throws {
+        let reader = try await SampleTable("Text,Beiwerk,label", "#t,#u,#c").read()
+        #expect(roles(reader) == "Text > label")
+        #expect(reader.notes.contains { $0.hasSuffix("if it belongs to the input, add: --prompt-field Text,Beiwerk") })
+    }
+
+    @Test(
+        "have the answer that content and name point to",
+        arguments: [
+            ["post_id,shop_sentiment,shop_sentiment_confidence,shares,text,sent", "§,#c,0.#n,#n,#t,2024-03-1#5", "text > shop_sentiment"],
+            ["Nr,Wortlaut,Abteilung,Eingang", "§,#t,#c,1#5.03.2024", "Wortlaut > Abteilung"],
+            ["fname,dialogue,summary,topic", "dev_§,#t,#u,call #w", "dialogue > summary"],
+            ["ProductId,Score,Text,Time", "B#n,#5,#t,1351123#n", "Text > Score"],
+            ["text,label,category", "#t,#3,#c", "text > category"],
+            ["instruction,response,category", "#t,#u,#c", "instruction > response"],
+            ["text,category_id,url", "#t,#3,https://a.test/§", "text > category_id"],
+            ["text,date", "we met on 1#5 March 2024 in room #w,2024-03-1#5", "text > date"],
+            ["", ##"{"text":"#t","label":"DOCS","_input_hash":#n,"answer":"k#2"}"##, "text > answer"],
+        ] as [[String]])
+    func answers(file: [String]) async throws { #expect(roles(try await SampleTable(file[0], file[1]).read()) == file[2]) }
+
+    @Test("prefer a list of labels in every row to a usual name in a few")
+    func sparseUsualName() async throws {
+        let table = SampleTable("") {
+            ##"{"text":"#t","intents":["#c","k#2"]"## + ($0 % 4 == 0 ? ##","slots":{"day":{"text":"#w"}}}"## : "}")
+        }
+        #expect(roles(try await table.read()) == "text > intents")
+    }
+
+    @Test("take annotated spans for entities, and not the annotator's verdict for the answer")
+    func spans() async throws {
+        let row = ##"{"text":"#t","spans":[{"start":4,"end":8,"token_start":1,"token_end":1,"label":"#c"}],"answer":"accept"}"##
+        let reader = try await SampleTable("", row).read()
+        #expect(roles(reader) == "text > spans")
+        #expect(reader.job.header.kind == .entities)
+        #expect(reader.job.header.codec?.kind == .entities)
+    }
+
+    @Test("name a second column that could be the answer")
+    func rival() async throws {
+        let reader = try await SampleTable("text,category,Star Rating", "#t,#c,#5").read()
+        #expect(roles(reader) == "text > category")
+        #expect(reader.notes.contains { $0.hasSuffix("add: --answer-field 'Star Rating'") })
+    }
+
+    @Test(
+        "are asked for if they are unclear, the likeliest first, and the first choice needs no further option",
+        arguments: [
+            [
+                "Ticket ID,Customer Name,Wortlaut,Channel,Type,Priority,Opened", "T§,Ada Z#w,#t,k#5,#c,p#2,2024-03-1#5",
+                "Type;Priority;Channel",
+            ],
+            ["Beiwerk,Wortlaut,Fach", "#u,#t,#c", "Fach;Beiwerk"],
+            ["english,german", "#u,bitte schickt heute jemanden mit neuen Birnen #w", "german;english"],
+            ["Tweet,Target,Stance", "#t,k#5,#c", "Stance;Target"],
+            ["title,text", "Note on #w,#t", "title"],
+        ] as [[String]])
+    func unclear(file: [String]) async throws {
+        let table = SampleTable(file[0], file[1])
+        let error = try #require(try await table.refusal())
+        let choices = try #require(error.question).choices
+        #expect(choices.map(\.field).joined(separator: ";").hasPrefix(file[2]))
+        #expect(Set(choices.map(\.field)).isDisjoint(with: ["Ticket ID", "Opened"]))
+        #expect(error.description.hasSuffix("such as: --answer-field \(choices[0].field.shellWord)"))
+        #expect(try await table.read(answer: choices[0].field).job.rows.count == 90)
+    }
+
+    @Test("are offered by number with examples, and chosen by number or name")
+    func question() async throws {
+        let question = try #require(try await SampleTable("text,Fach,Ort", "#t,#c,k#2").refusal()?.question)
+        #expect(question.text.contains("\n  1  'Fach' (bulb, switch, wiring)\n  2  'Ort' (k0, k1)\n"))
+        let replies = [" 2", "fach", "3", "0", "text"].map { question.choice(named: $0)?.field }
+        #expect(replies == ["Ort", "Fach", nil, nil, nil])
+    }
+
+    @Test("of a table without a text are its numbers and categories, without ids and leaks")
+    func table() async throws {
+        let table = SampleTable(#"TripId,Name,Deck,"Age (years, rounded)",Ticket,Fare,Group,Rescued,Boat,Survived"#) { row in
+            let lives = row % 3 == 0 || row % 7 == 0
+            return "§,Ada Z#w,#c,#n,QX #n,\(row * 31 % 97).5,k#5,\(lives ? "yes" : "no"),\(lives ? "b#2" : ""),\(lives ? 1 : 0)"
+        }
+        let reader = try await table.read(answer: "Survived")
+        #expect(roles(reader) == "Deck,Age (years, rounded),Fare,Group > Survived")
+        #expect(reader.notes.contains { $0.hasSuffix("a tool for tables may do better") })
+        #expect(reader.notes.contains("left out for giving the answer away: 'Rescued', 'Boat'"))
+        #expect(roles(try await table.read(learned: reader.job.header)) == roles(reader))
+    }
+
+    @Test(
+        "make scores of amounts that the prompts do not state",
+        arguments: [
+            ("description,price", "#t,#n", .scores), ("description,Annual Salary", "flat with #5 rooms near #w,#n000", .scores),
+            ("description,Miete", "#t,$#n", .scores), ("rooms,floor,area,target", "#5,#3,§.5,#n", .scores),
+            ("text,amount", "the bill for #w comes to #n.,#n", .numbers), ("question,answer", "#t,#n", .numbers),
+        ] as [(String, String, JobKind)])
+    func amounts(header: String, row: String, kind: JobKind) async throws {
+        #expect(try await SampleTable(header, row).read().job.header.kind == kind)
+    }
+
+    @Test(
+        "that are not trained on are named",
+        arguments: [
+            ["anchor,positive", "#u,#t", "pairs for retrieval"], ["question,context", "#u,#t", "pairs for retrieval"],
+            ["query,document", "#u,#t", "pairs for retrieval"],
+            ["", ##"{"query":"#u","pos":["#t"],"neg":["#t x"],"type":"k#2"}"##, "pairs for retrieval"],
+            ["text", "#t", "plain text"], ["text,url,timestamp", "#t,https://a.test/§,2024-03-1#5", "plain text"],
+            ["", ##"{"text":"#t","meta":{"set":"k#2"}}"##, "plain text"], ["fname,dialogue", "dev_§,#t", "plain text"],
+            ["title,text,url,views", "Note on #w,#t,https://a.test/§,#n", "plain text"], ["text,label,source", "#t,,k#2", "plain text"],
+        ] as [[String]])
+    func notTrained(file: [String]) async throws {
+        #expect(try #require(try await SampleTable(file[0], file[1]).refusal()).description.contains(file[2]))
+    }
+
+    @Test("stay those of a trained model, which gets no further text")
+    func learned() async throws {
+        let table = SampleTable("Title,Review Text,label", "Note §,#t,#c")
+        for prompt in ["title", "headline"] {
+            var header = Job.Header(name: "rows", kind: .labels, columns: JobColumns(prompt: [prompt]))
+            header.columns.answer = "label"
+            #expect(roles(try await table.read(learned: header)) == "Title > label")
+        }
+        let shaped = Job.Header(name: "rows", kind: .labels, columns: JobColumns())
+        #expect(roles(try await SampleTable("question,sentence,label", "#u,#t,#2").read(learned: shaped)) == "question > label")
+    }
+
+    @Test("that seem to be swapped are refused with the options that exchange them")
+    func swapped() async throws {
+        let table = SampleTable("Text,Label", "#c,#t")
+        #expect(try await table.refusal()?.description.hasSuffix("add: --prompt-field Label --answer-field Text") == true)
+        #expect(try await table.read(prompt: "Label", answer: "Text").job.header.kind == .labels)
+    }
+
+    @Test("do not include a misspelled key, which a note names")
+    func misspelled() async throws {
+        let reader = try await SampleTable("") { ##"{"text":"#t","\##($0 % 15 == 7 ? "Abteilnug" : "Abteilung")":"#c"}"## }.read()
+        #expect(roles(reader) == "text > Abteilung")
+        #expect(reader.notes.contains { $0.hasPrefix("rows has 'Abteilnug' in place of 'Abteilung' in 6 rows") })
+    }
+
+    @Test("count each row without a prompt, also if it repeats another, and refuse many")
+    func missingPrompts() async throws {
+        let few = try await SampleTable("text,label") { $0 < 8 ? ",#c" : "#t,#c" }.read()
+        #expect(few.notes.contains("8 rows left out without a prompt (rows:2)"))
+        let many = SampleTable("text,label") { $0 < 21 ? ",#c" : "#t,#c" }
+        let message = try #require(try await many.refusal()).description
+        #expect(
+            message
+                == "rows:2: 21 of the 90 rows have no prompt in 'text'; fill or delete them, or to leave them out, add: --prompt-field text"
+        )
+        #expect(try await many.read(prompt: "text").job.rows.count == 69)
+    }
+
+    @Test("have a text as the prompt even if most rows lack it")
+    func sparseText() async throws {
+        let table = SampleTable("Complaint narrative,State,Channel,Company,label") { ($0 < 42 ? "#t" : "") + ",k#5,k#2,Z#w,#c" }
+        #expect(try await table.refusal()?.description.hasSuffix("add: --prompt-field 'Complaint narrative'") == true)
+    }
+
+    @Test("must be in the test file too")
+    func testColumn() async throws {
+        let error = try await SampleTable("text,Label", "#t,#c").refusal(test: SampleTable("text,Fach", "#u,#c"))
+        #expect(
+            error?.description
+                == "test: no row has a value for 'Label', which holds the answers of rows; if 'Fach' holds them, rename it to 'Label'")
+    }
+
+    @Test("are never both prompt and answer")
+    func answerInPrompt() async throws {
+        let error = try await SampleTable("text,label", "#t,#c").refusal(prompt: "text,Label", answer: "label")
+        #expect(error?.description.contains("would give it away") == true)
+    }
+
+    @Test("that give the answer away are not advised for the prompt")
+    func leakingAdvice() async throws {
+        let table = SampleTable("text,fault_code,label") { SampleTable.filled("#t", row: $0 % 10) + ",\(100 + $0 % 15),k#3" }
+        #expect(try await table.refusal()?.description.contains("fault_code") == false)
+    }
+}
