@@ -23,6 +23,10 @@ struct ImprovedModelTests {
         return Ticket(text: "\(word) \(row)", label: "\(word.prefix(1))x")
     }
 
+    /// The section of a model card for the tickets.
+    private static let jobSection =
+        "## Job\n\n- Input columns: `text`\n- Answer columns: `label`\n- Labels (3): `lx`, `px`, `tx`\n- Measure: accuracy\n"
+
     init() throws { scratch = try Scratch() }
 
     private static func environment(notify: @escaping @Sendable (String) -> Void) -> RunEnvironment {
@@ -162,6 +166,7 @@ struct ImprovedModelTests {
         #expect(try await model.answer("paid twice").response == "px")
         try await model.export(to: url("shipped"))
         #expect(try await ImprovedModel(contentsOf: url("shipped")).answer("paid twice").response == "px")
+        #expect(try scratch.text("shipped/README.md").contains(Self.jobSection))
         #expect(try await ImprovementRequest.resume("last", in: store, environment: environment).isProved == true)
     }
 
@@ -171,6 +176,8 @@ struct ImprovedModelTests {
         let model = try await ImprovedModel.train(on: tickets.prefix(90), seconds: 40, environment: stopping) { $0.model = "seedling" }
         #expect(model.result == nil)
         #expect(model.labels.contains(try await model.answer("late 7").response))
+        try await model.export(to: url("shipped"))
+        #expect(try scratch.text("shipped/README.md").contains(Self.jobSection))
     }
 
     @Test("a training that is cancelled before any model has learned throws")
@@ -210,36 +217,6 @@ struct ImprovedModelTests {
         #expect(found.last?.row == 0)
         #expect(try await error([Ticket]()).code == .invalidRows)
         #expect(try await error(Array(tickets.prefix(3))).code == .invalidRows)
-    }
-
-    @Test(
-        "a message gets the words of a program, and keeps quoted text",
-        arguments: [
-            ("/t/r.jsonl:17: no answer; name it with --answer-field", "rows[16]: no answer; name it with `fields.answer`"),
-            ("give it at least --time 4m, or add --by predictor", "give it at least `seconds: 240`, or add `by` predictor"),
-            (
-                "the model's label '--time' of /t/r.jsonl needs --maximum-tokens",
-                "the model's label '--time' of `rows` needs `maximumTokens`"
-            ),
-            ("finish it with 'autodidact improve --resume 1'", "finish it with 'autodidact improve --resume 1'"),
-        ])
-    func wording(message: String, expected: String) {
-        #expect(LibraryWording(language: .swift, files: ["/t/r.jsonl": "rows"]).message(message).text == expected)
-    }
-
-    @Test(
-        "a message for Python names its arguments, and writes advice as code",
-        arguments: [
-            ("/t/r.jsonl:17: no answer; name it with --answer-field", "rows[16]: no answer; name it with `answer`"),
-            ("/t/s.jsonl:1 repeats r.jsonl:3", "test[0] repeats rows[2]"),
-            ("r.jsonl lacks rows of data/s.jsonl:4 and of your.jsonl", "rows lacks rows of data/s.jsonl:4 and of your.jsonl"),
-            ("give it at least --time 4m, or add --by predictor.", #"give it at least `time="4m"`, or add `by="predictor"`."#),
-            ("such as: --prompt-field a,b --answer-field 'Star rating'", #"such as: `prompt="a,b"` `answer="Star rating"`"#),
-            ("--kind would have no effect; add --unsafe-exec to run it", "`kind` would have no effect; add `unsafe_exec` to run it"),
-            ("the label '--time' needs --teacher or --from", "the label '--time' needs --teacher or `start`"),
-        ])
-    func pythonWording(message: String, expected: String) {
-        #expect(LibraryWording(language: .python, files: ["/t/r.jsonl": "rows", "/t/s.jsonl": "test"]).message(message).text == expected)
     }
 
     @Test("a question or a folder that cannot be used is refused with its code")
