@@ -41,6 +41,8 @@ struct ImprovementRecord: Sendable, Codable {
     let instruction: String
     let maximumTokens: Int
     var notes: [String]
+    /// The note on unused columns that would help, which the result repeats; nil if there is none.
+    var columnAdvice: String?
     /// Rows that contradict an earlier row.
     let contradictions: [ImprovementResult.Row]
     var stages: [Stage] = []

@@ -88,6 +88,7 @@ extension PreparedJob {
         try await self.init(request.task, for: reading, host: host)
         try await unlearnReferences(host: host)
         try await noteRoundTrip(host: host)
+        try tryUnusedFeatures(cores: environment.cores)
         if let sure = request.sure, let warning = try Certification.check(accuracy: sure, for: job, isAtEndpoint: request.isAtEndpoint) {
             environment.notify(warning)
         }

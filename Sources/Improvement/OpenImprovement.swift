@@ -53,6 +53,7 @@ final class OpenImprovement {
             header: prepared.job.header, instruction: prepared.instruction, maximumTokens: maximumTokens, notes: prepared.notes,
             contradictions: prepared.contradictions)
         if request.workerDevice != nil { record.format = 8 }
+        record.columnAdvice = prepared.columnAdvice
         // The rows that an earlier result knows keep their splits, unless a file takes the place of its test.
         let earlier = try earlierWinner?.card ?? start?.card()
         record.hasFairTest = earlier?.improvement == nil || earlier?.hasFairTest == true || request.test != nil
@@ -282,6 +283,7 @@ final class OpenImprovement {
         }
         result.selfTeaching = analysis.selfTeaching(in: stages)
         result.id = record.id
+        result.columnAdvice = record.columnAdvice
         result.winner = measured.winner.isLanguageModel ? nil : measured.winner.name
         if measured.winner.isEarlier { result.keepsEarlier = true }
         result.device = record.request.workerDevice?.rawValue

@@ -122,7 +122,8 @@ struct Leaderboard {
         SpeedRule.accepts(lag: best.value - candidate.value, standardError: standardError(of: candidate, against: best), rows: rows.count)
     }
 
-    private func standardError(of first: Candidate, against second: Candidate) -> Double {
+    /// The standard error of the paired difference between the values of two candidates.
+    func standardError(of first: Candidate, against second: Candidate) -> Double {
         guard let measure else {
             return Double(zip(first.statistics, second.statistics).count { $0 != $1 }).squareRoot() / Double(rows.count)
         }

@@ -1,6 +1,8 @@
 import Autodidact
 import Composition
 import Foundation
+import Reports
+import RunStore
 import TaskLibrary
 import Testing
 
@@ -118,6 +120,30 @@ struct JobColumnTests {
         let message = await refusal { _ = try await scratch.job("rows.csv", lines) }
         #expect(message.hasSuffix("--prompt-field 'text,Price in euros'"))
         #expect(try await job(lines, following: message).rows.count == 60)
+    }
+
+    @Test("of categories beside a text are advised only if they help, by the result too, and the advice gains")
+    func features() async throws {
+        func lines(floor: (Int) -> Int) -> [String] {
+            let rows = (0..<300).map { row in
+                "lamp \(row * 7_919 % 1_009) is broken,\(["cellar", "attic"][floor(row)]),k\(row % 10 == 0 ? 2 : row % 2)"
+            }
+            return ["text,Floor,label"] + rows
+        }
+        #expect(try await scratch.job("noise.csv", lines { $0 / 150 }).columnAdvice == nil)
+        var request = ImprovementRequest(file: try scratch.write("rows.csv", lines { $0 % 7 == 0 ? 0 : $0 % 2 }), seconds: 600)
+        request.by = .encoder
+        request.embeddings = "words"
+        let environment = RunEnvironment(world: World(clock: TickingClock(), disk: SystemDisk()))
+        let plain = try await request.run(in: try scratch.store(), environment: environment)
+        let advice = try #require(plain.columnAdvice)
+        #expect(plain.inputColumns == ["text"])
+        #expect(advice.hasSuffix("add: --prompt-field Floor,text"))
+        #expect(plain.text().contains(advice))
+        request.fields.prompt = "Floor,text"
+        let wider = try await request.run(in: try scratch.store(), environment: environment)
+        #expect(wider.columnAdvice == nil)
+        #expect(wider.after.accuracy.value > plain.after.accuracy.value)
     }
 
     @Test("of chats that cannot be read are refused with the cause")

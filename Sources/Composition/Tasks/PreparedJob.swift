@@ -13,6 +13,10 @@ package struct PreparedJob: Sendable {
     package private(set) var notes: [String]
     package let contradictions: [ImprovementResult.Row]
     package let preferences: [UInt8]?
+    /// The numbers and categories beside the text, which the model does not get; nil if there are none to try.
+    package let unusedFeatures: UnusedFeatures?
+    /// The sentence on their gain, with the option that adds them; nil unless they are shown to help.
+    package private(set) var columnAdvice: String?
     /// The system message: the user's instruction, and the facts about the answers that a model cannot guess.
     package var instruction = ""
     /// The user's own verifier, which is started only once; nil if the kind's judges.
@@ -58,6 +62,7 @@ package struct PreparedJob: Sendable {
         job = reader.job
         notes = reader.notes
         preferences = reader.preferences
+        unusedFeatures = reader.unusedFeatures
         ownVerifier = own
         givenInstruction = reading.instruction ?? reading.learned.map(Self.givenInstruction)
         isAtEndpoint = reading.isAtEndpoint
@@ -178,6 +183,12 @@ package struct PreparedJob: Sendable {
             _ = instruct()
         }
         notes.append(note)
+    }
+
+    /// Records the advice to add columns to the prompt, for the first notes and for the result.
+    package mutating func advise(onColumns advice: String) {
+        columnAdvice = advice
+        notes.append(advice)
     }
 
     /// Adds notes on the given answers that would not come back from a predictor.

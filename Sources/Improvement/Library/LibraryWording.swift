@@ -95,6 +95,7 @@ struct LibraryWording: Sendable {
         var result = given
         result.file = message(given.file).text
         result.encoderCommand = nil
+        result.columnAdvice = given.columnAdvice.map { message($0).text }
         result.notes = result.notes.map { message($0).text }
         return result
     }

@@ -105,6 +105,7 @@ extension ImprovementResult {
         ]
         var facts: [[String]] = [["time", timeSpent]] + noted.compactMap(\.self) + [["report", report]] + (isChanged ? uses : advice)
         if let encoderCommand, baselines.contains(where: beatsImprovedModel) { facts.append(["or", visible(encoderCommand) + options]) }
+        if let columnAdvice { facts.append(["columns", visible(columnAdvice)]) }
         let heads = ["", primary(after).name, "", "rows", "lead of the improved model"]
         var blocks = [headline, table(columns: columns(heads, figures: 1..<4), rows: scoreRows, color: color)]
         if case let names = others(of: after).map(\.name), !names.isEmpty {

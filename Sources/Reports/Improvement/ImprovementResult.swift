@@ -290,6 +290,8 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
     public var rowsToDecide: Int?
     /// A command that trains predictors on the same rows; nil if predictors were already tried, or cannot be used for this job.
     public var encoderCommand: String?
+    /// The held-out gain from numbers and categories that the prompts lack, with the option that adds them; nil if none was shown.
+    public var columnAdvice: String?
     /// The data for measuring the gain from self-teaching, in which the model trains on its own answers.
     ///
     /// Nil if no self-teaching stage ran and nearly all training rows have an answer in the file.

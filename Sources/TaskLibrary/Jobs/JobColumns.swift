@@ -355,7 +355,7 @@ extension JobColumns {
     }
 
     /// Those of some columns that may be advised for the prompt: they neither identify a row nor give its answer away.
-    private func possibleInputs(among names: [String], in profiles: TableProfile) -> [String] {
+    func possibleInputs(among names: [String], in profiles: TableProfile) -> [String] {
         let plain = profiles.columns.filter { profile in
             let name = profile.name
             let isOfAnswer = Self.answerNames.contains(name.key) || name.isResponse || name.words.contains("ans")

@@ -49,6 +49,9 @@ package struct JobReader {
     /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
     package internal(set) var preferences: [UInt8]?
 
+    /// The numbers and categories beside the text; nil if there are none, or if the prompt's columns were not chosen here.
+    package private(set) var unusedFeatures: UnusedFeatures?
+
     /// Whether measured rows were left out as near duplicates of others.
     private var hasCopies = false
     /// The name of the file that the test rows are from; nil if they are a part of the main file.
@@ -212,6 +215,9 @@ package struct JobReader {
             noteExtremeScores(place: place)
         }
         if isTrained, options.seconds != nil, let note = job.noteOnMissingCodec(place: place) { notes.append(note) }
+        if isTrained, let seconds = options.seconds, fields.prompt == nil, options.learned == nil, main.log == nil {
+            unusedFeatures = UnusedFeatures(of: job, in: table, sources: sources, seconds: seconds)
+        }
         // `run`, which has no time limit, samples objects freely.
         let isFree = options.areGoals || job.header.kind == .objects && options.seconds == nil
         job.header.shape = learned != nil || isFree ? learned?.shape : ResponseShape(job)

@@ -214,6 +214,19 @@ struct ColumnFinderTests {
         #expect(try await table.refusal()?.description.hasSuffix("add: --prompt-field 'Complaint narrative'") == true)
     }
 
+    @Test("leave numbers and categories beside a text unused, and offer those that are neither ids, leaks nor labels")
+    func unusedFeatures() async throws {
+        let table = SampleTable("Nr,Text,Floor,Cost,Code,Emotion,Opened,label", "§,#t,k#5,#n,x#3,e#2,2024-03-1#5,#c")
+        let reader = try await table.read()
+        let features = try #require(reader.unusedFeatures)
+        #expect(roles(reader) == "Text > label")
+        #expect(features.option == "--prompt-field Floor,Cost,Text")
+        #expect(!features.widened.rows.contains { $0.split == .sealed })
+        let asked = try await table.read(prompt: "Floor,Cost,text")
+        #expect(asked.unusedFeatures == nil)
+        #expect(Set(features.widened.rows.map(\.prompt)).isSubset(of: asked.job.rows.map(\.prompt)))
+    }
+
     @Test("must be in the test file too")
     func testColumn() async throws {
         let error = try await SampleTable("text,Label", "#t,#c").refusal(test: SampleTable("text,Fach", "#u,#c"))

@@ -15,7 +15,8 @@ struct ColumnProfileTests {
             ("same", .constant), ("§", .identifier), ("QX #n", .identifier), ("9f3a#n0c", .identifier), ("https://a.test/#2", .identifier),
             ("#w@a.test", .identifier), ("2024-03-1#5", .date), ("1#5.03.2024", .date), ("2024-03-01T11:0#5:00Z", .date),
             ("Tue Mar 1#5 11:00:00 2024", .date), ("#n", .number), ("$#n.50", .number), ("#5", .category), ("#c", .category),
-            ("broken #c in hall", .category), ("#w", .phrase), ("Ada Marie Z#w", .phrase), ("#t", .text), ("走廊的灯从星期一开始一直在闪§", .text),
+            ("broken #c in hall", .category), ("#w", .phrase), ("C#n(=O)N", .phrase), ("Ada Marie Z#w", .phrase), ("#t", .text),
+            ("走廊的灯从星期一开始一直在闪§", .text),
             ("The #c is broken again today.", .text), (##"["#c"]"##, .list), (##"[[0, 4, "#c"]]"##, .spans),
             (##"[{"start": 0, "end": #n, "label": "a"}]"##, .spans), (##"{"a": #n}"##, .object),
         ] as [(String, ColumnProfile.Content)])

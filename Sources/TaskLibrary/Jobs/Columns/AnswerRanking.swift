@@ -55,7 +55,7 @@ struct AnswerRanking {
         if all.contains(where: { $0.profile.content != .constant && ($0.nameEvidence >= Self.usual || $0.profile.content == .spans) }) {
             all.removeAll { $0.profile.content == .constant && $0.columns.count == 1 }
         }
-        for candidate in all.sorted(by: Self.precedes) { add(candidate) }
+        for candidate in all.sorted(by: Self.precedes).prefix(2 * AnswerQuestion.mostChoices) { add(candidate) }
     }
 
     /// The first candidate if the evidence leaves no real choice; else nil.

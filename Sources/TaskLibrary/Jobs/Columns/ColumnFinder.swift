@@ -46,7 +46,9 @@ struct ColumnFinder {
         let hasShape = columns.prompt.isEmpty && table.hasShape
         if needsAnswer { try findAnswer(hasShape: hasShape) }
         if columns.prompt.isEmpty && !hasShape {
-            if isLearned || isProgram { try findLearnedPrompt() } else { try findPrompt() }
+            // The numbers in rows without answers may be references for a verifier.
+            let mayHideAnswers = lacksAnswers && columns.answer == nil && InputChoice.isTable(profiles.columns, hasAnswer: false)
+            if isLearned || isProgram || mayHideAnswers { try findPlainPrompt() } else { try findPrompt() }
         }
         if hasShape && !isProgram { widenShape(onlyByPassages: isLearned) }
         if !hasDatabase && !isProgram { columns.solution = free(JobColumns.solutionNames).first ?? equation ?? unnamedEquation }
@@ -63,7 +65,7 @@ struct ColumnFinder {
             columns.prompt = [tokens]
             columns.joinsTokens = true
         } else {
-            try findLearnedPrompt()
+            try findPlainPrompt()
         }
         return columns
     }
@@ -114,10 +116,10 @@ struct ColumnFinder {
         remarks += found.remarks
     }
 
-    /// Finds the one text, or the usual pair, that stands for the columns from which a model has learned.
+    /// Finds a prompt of one text or of a usual pair, and refuses to choose among several.
     ///
-    /// Stored jobs rely on these rules, by which the model gets no further text.
-    private mutating func findLearnedPrompt() throws(JobError) {
+    /// Stored jobs rely on these rules if a file lacks their columns, since their models must get no further text.
+    private mutating func findPlainPrompt() throws(JobError) {
         let usual = free(JobColumns.promptNames)
         if let pair = JobColumns.promptPairs.first(where: { pair in free(pair) == pair && usual.allSatisfy { pair.contains($0) } }) {
             columns.prompt = pair
@@ -229,7 +231,7 @@ struct ColumnFinder {
 
     /// The columns of the clear winner, with a remark if the choice could be wrong.
     private mutating func winner(of ranking: AnswerRanking) throws(JobError) -> [String] {
-        let isBlank = table.written.contains { JobColumns.answerNames.contains(JobColumns.key($0)) && !table.has($0) }
+        let isBlank = table.written.contains { (JobColumns.labelNames + ["answer"]).contains(JobColumns.key($0)) && !table.has($0) }
         guard let first = ranking.candidates.first, first.nameEvidence > 0 || !isBlank else {
             throw JobError(
                 "\(file): no row has an answer (the columns are \(table.listed)), and Autodidact does not train on plain text; give at "

@@ -65,6 +65,7 @@ struct ColumnName {
     var isHeading: Bool { Self.headingWords.contains(head) }
     var isPassage: Bool { has(Self.passageWords) }
     var isInput: Bool { isPassage || has(Self.inputWords) || JobColumns.promptNames.contains(key) }
+    var isPrediction: Bool { has(["predicted", "prediction", "pred"]) }
     var isTime: Bool { Self.timeWords.contains(head) }
     var isIdentifier: Bool { Self.identifierWords.contains(head) && !namesClass }
 
@@ -73,7 +74,7 @@ struct ColumnName {
 
     /// Whether it names a fact about a row, or a model's prediction, and so neither an input nor an answer.
     var describesRow: Bool {
-        if has(["predicted", "prediction", "pred", "annotator"]) || words.first == "user" && head == "description" { return true }
+        if isPrediction || has(["annotator"]) || words.first == "user" && head == "description" { return true }
         return isIdentifier || isTime || Self.originWords.contains(head) && !namesClass
     }
 

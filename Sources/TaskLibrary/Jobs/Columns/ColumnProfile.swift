@@ -43,7 +43,7 @@ struct ColumnProfile {
     /// The first value as it is written.
     private let first: String
 
-    private static let mostCounted = 10_000
+    private static let mostCounted = 4_000
     /// The most values whose form is examined.
     private static let mostExamined = 200
     /// The fewest values from which a column is known to be constant or serial.
@@ -140,7 +140,7 @@ struct ColumnProfile {
         // Utterances repeat too, once for each of a few annotators.
         let isClass = words <= 4 && length <= 60 || words <= 10 && 8 * counts.count <= count && texts.share(AnswerSurvey.isSentence) < 0.5
         if repeats && isClass { return .category }
-        if words < 1.5 && length < 70 && texts.share({ $0.utf8.contains(where: Self.isDigit) }) >= 0.7 { return .identifier }
+        if words < 1.5 && length < 70 && texts.share(Self.isCode) >= 0.7 { return .identifier }
         if words >= 5 || length >= 70 { return .text }
         let areNames = texts.share { text in !text.split(separator: " ").contains { $0.first?.isLowercase == true } } >= 0.8
         return words >= 3 && !areNames ? .text : .phrase
@@ -156,6 +156,11 @@ struct ColumnProfile {
         case .array, .object: true
         default: false
         }
+    }
+
+    /// Whether a text has a digit, and none of the signs of a formula.
+    private static func isCode(_ text: String) -> Bool {
+        text.utf8.contains(where: isDigit) && !text.utf8.contains(where: "=+*^()".utf8.contains)
     }
 
     private static func isLink(_ text: String) -> Bool {

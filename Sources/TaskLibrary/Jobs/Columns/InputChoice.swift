@@ -158,7 +158,7 @@ struct InputChoice {
     /// Whether a companion's name says nothing, and it is as much a text as the main one.
     private func isUnnamed(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
         let name = other.name
-        if name.isResponse || name.isAnswer || name.isLabel || belongs(other, beside: main) { return false }
+        if other.words < 1 || name.isResponse || name.isAnswer || name.isLabel || belongs(other, beside: main) { return false }
         return other.isText || other.content == .phrase && main.content != .identifier && !main.isText && !Self.isPlainlyNamed(main)
     }
 
