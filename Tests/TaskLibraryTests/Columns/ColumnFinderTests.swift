@@ -68,6 +68,7 @@ struct ColumnFinderTests {
             ["post_id,shop_sentiment,shop_sentiment_confidence,shares,text,sent", "§,#c,0.#n,#n,#t,2024-03-1#5", "text > shop_sentiment"],
             ["Nr,Wortlaut,Abteilung,Eingang", "§,#t,#c,1#5.03.2024", "Wortlaut > Abteilung"],
             ["fname,dialogue,summary,topic", "dev_§,#t,#u,call #w", "dialogue > summary"],
+            ["dialogue,summary,topic", "#t,#u,call §", "dialogue > summary"],
             ["ProductId,Score,Text,Time", "B#n,#5,#t,1351123#n", "Text > Score"],
             ["text,label,category", "#t,#3,#c", "text > category"],
             ["instruction,response,category", "#t,#u,#c", "instruction > response"],

@@ -81,7 +81,7 @@ struct AnswerRanking {
 
     /// The candidate that the user should hear of beside a clear winner; nil if there is none, or the winner's name leaves no doubt.
     var rival: Candidate? {
-        guard let best = candidates.first, best.evidence <= Self.usual + Self.closed else { return nil }
+        guard !isTable, let best = candidates.first, best.evidence <= Self.usual + Self.closed else { return nil }
         return candidates.dropFirst().first { rival in
             let profile = rival.profile
             // Numbers that are named after a label count its votes.
@@ -165,7 +165,7 @@ struct AnswerRanking {
         }
         // In stance detection, `target` holds the topic on which the stance is taken.
         if key == "target" && profile.content == .category && !profile.isNumeric { candidate.evidence = Self.usual }
-        if profile.name.isLabel && profile.isWorded && !profile.repeats {
+        if profile.name.isLabel && (profile.isWorded || profile.content == .identifier) && !profile.repeats {
             (candidate.evidence, candidate.nameEvidence) = (Self.closed, Self.weak)
         }
         if profile.isMostlyEmpty { candidate.evidence -= profile.content == .object ? Self.telling : Self.closed }
