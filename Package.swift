@@ -35,6 +35,7 @@ let metrics = Target.Dependency.product(name: "CoreMetrics", package: "swift-met
 let nio = ["NIOCore", "NIOHTTP1", "NIOPosix"].map { Target.Dependency.product(name: $0, package: "swift-nio") }
 let nioEmbedded = Target.Dependency.product(name: "NIOEmbedded", package: "swift-nio")
 let subprocess = Target.Dependency.product(name: "Subprocess", package: "swift-subprocess")
+let yams = Target.Dependency.product(name: "Yams", package: "Yams")
 
 let package = Package(
     name: "autodidact",
@@ -65,6 +66,7 @@ let package = Package(
         .package(url: "https://github.com/apple/swift-metrics", from: "2.11.0"),
         .package(url: "https://github.com/apple/swift-nio", from: "2.101.2"),
         .package(url: "https://github.com/attaswift/BigInt", from: "6.0.1"),
+        .package(url: "https://github.com/jpsim/Yams", from: "6.2.2"),
         .package(url: "https://github.com/swiftlang/swift-subprocess", from: "1.0.0"),
     ],
     targets: [
@@ -89,6 +91,7 @@ let package = Package(
         .target(name: "Autodidact", dependencies: ["InnerLoops", "Randomness", "Texts"], swiftSettings: quick),
         .target(
             name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "Texts"], swiftSettings: optimised),
+        .target(name: "Documents", dependencies: ["Autodidact", "RowFiles", "Texts", yams], swiftSettings: optimised),
         .target(name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Simulations", dependencies: ["Randomness"], swiftSettings: optimised),
         .target(name: "Systems", dependencies: ["Autodidact", "Randomness", "Simulations", "TaskLibrary", "Texts"], swiftSettings: quick),
@@ -136,8 +139,9 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "AutodidactRuntime", "Backends", "Embeddings", "LanguageModel", "Observability", "Platform", "Predictors",
-                "Queries", "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Autodidact", "AutodidactRuntime", "Backends", "Documents", "Embeddings", "LanguageModel", "Observability", "Platform",
+                "Predictors", "Queries", "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors",
+                "Texts",
             ],
             swiftSettings: quick
         ),
@@ -227,6 +231,7 @@ let package = Package(
         .testTarget(
             name: "AnswersTests", dependencies: ["Answers", "Randomness", bigInt], exclude: ["Mathematics/Pairs"], swiftSettings: quick
         ),
+        .testTarget(name: "DocumentsTests", dependencies: ["Documents", "RowFiles", "Texts"], swiftSettings: quick),
         .testTarget(
             name: "TaskLibraryTests",
             dependencies: ["TaskLibrary", "Answers", "RowFiles", "Autodidact", "Randomness", "TestSupport", "Texts"],
@@ -330,7 +335,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "Embeddings", "Predictors", "RowFiles",
+                "Documents", "Embeddings", "Predictors", "RowFiles",
                 "AutodidactCLI", "Autodidact", "Backends", "BaseModels", "Composition", "LanguageModel", "Queries", "Randomness", "Remote",
                 "Reports",
                 "RunStore", "SQLiteAccess", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer",

@@ -81,7 +81,7 @@ struct ByteReader {
 }
 
 /// A fault in binary data.
-enum ReadingFault: Error, Hashable {
+package enum ReadingFault: Error, Hashable {
     /// The data is inconsistent or truncated.
     case damaged
     /// The data exceeds a limit.

@@ -161,7 +161,7 @@ public struct RowFile: Sendable {
     /// The text without lines that belong to no row: a fence of Markdown around all, and comments before JSON.
     ///
     /// They are left empty, so that the others keep their numbers.
-    static func withoutFrame(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    package static func withoutFrame(_ text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         func begins(_ rest: ArraySlice<UInt8>, _ marks: String...) -> Bool { marks.contains { rest.starts(with: $0.utf8) } }
         func next(_ rest: ArraySlice<UInt8>) -> ArraySlice<UInt8> { JSONCutter.content(of: rest.drop { $0 != UInt8(ascii: "\n") }) }
         let fence = "```"
@@ -231,17 +231,17 @@ public enum RowLayout: Sendable, Hashable {
 }
 
 /// A fault of a file as a whole, with the line at which it was found.
-struct RowFileFault: Error, Hashable {
-    let line: Int?
+package struct RowFileFault: Error, Hashable {
+    package let line: Int?
     let unit: RowUnit
-    let fault: TaskFileFault
+    package let fault: TaskFileFault
 
-    init(_ fault: TaskFileFault) { self.init(line: nil, fault: fault) }
+    package init(_ fault: TaskFileFault) { self.init(line: nil, fault: fault) }
 
-    init(line: Int?, unit: RowUnit = .line, fault: TaskFileFault) { (self.line, self.unit, self.fault) = (line, unit, fault) }
+    package init(line: Int?, unit: RowUnit = .line, fault: TaskFileFault) { (self.line, self.unit, self.fault) = (line, unit, fault) }
 
     /// A text that stops being JSON at a position.
-    init(_ gap: JSONCutter.Gap, in text: ArraySlice<UInt8>) {
+    package init(_ gap: JSONCutter.Gap, in text: ArraySlice<UInt8>) {
         let before = text[..<min(gap.position, text.endIndex)].split(separator: UInt8(ascii: "\n"), omittingEmptySubsequences: false)
         let found = String(decoding: text[min(gap.position, text.endIndex)...].prefix(8), as: UTF8.self).unicodeScalars.first
         let column = String(decoding: before.last ?? [], as: UTF8.self).unicodeScalars.count + 1

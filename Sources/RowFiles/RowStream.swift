@@ -65,6 +65,12 @@ package struct RowStream: Sendable {
         try self.init(path: path, names: names, chunkSize: 1 << 18, headSize: 1 << 20)
     }
 
+    /// Opens rows that were made of the file at a path, as JSON lines or an array.
+    package init(converted rows: [UInt8], path: String) throws {
+        self.path = path
+        do { try openWhole(rows, names: ColumnNames(whole: [])) } catch { throw located(error) }
+    }
+
     /// Opens a table whose header may have any names.
     package init(table path: String) throws {
         var names = ColumnNames(whole: [])
@@ -340,7 +346,7 @@ private struct DelimitedStream: Sendable {
             pending = nil
             return (first.line, first.cells, true)
         }
-        while let record = try nextRecord(skipsBlank: false) {
+        while !isAtEnd, let record = try nextRecord(skipsBlank: false) {
             do {
                 if !Self.isBlank(record.cells), let cells = try header.cells(of: record.cells) { return (record.line, cells, true) }
             } catch {
@@ -353,6 +359,9 @@ private struct DelimitedStream: Sendable {
         }
         return nil
     }
+
+    /// Whether only blank lines are left; at the end of a file they are no rows.
+    private var isAtEnd: Bool { window.isComplete && reader.rest.allSatisfy(\.isLineEnd) }
 
     private static func isBlank(_ cells: [String]) -> Bool { cells.allSatisfy { $0.allSatisfy(\.isWhitespace) } }
 

@@ -230,7 +230,7 @@ extension RunRequest {
         }
         let opened = try given ?? OpenedTask(of: manifest, in: store, movedTo: vote == nil ? task.name : nil, programs: host)
         if let path = task.name, !path.hasSuffix(".job"), store.jobFile(of: manifest) != nil, let job = opened.rows as? JobTask {
-            try SourceDigest(of: manifest.runID, in: store).check(try JobFiles(of: task).rows, recordedName: job.job.header.name)
+            try SourceDigest(of: manifest.runID, in: store).check(try JobFiles(of: task), recordedName: job.job.header.name)
             host.environment.notify("note: the run continues with its own copy of the rows of \(path)")
         }
         let read = try OpenedPreferences(of: manifest, movedTo: request.preferences)

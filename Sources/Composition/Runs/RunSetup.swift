@@ -57,8 +57,7 @@ package struct RunSetup: Sendable {
         let vote = try request.vote()
         let reading = try request.reading(after: parent, in: environment)
         let rows = if let open = try vote?.draft() ?? openedTask { open } else { try await request.openedTask(for: reading, in: programs) }
-        let sourcePath = openedTask == nil ? rows.prepared?.files.rows : nil
-        let sourceDigest = try sourcePath.map { try InputFile($0, kind: "task file").contentHash() }
+        let sourceDigest = openedTask == nil ? try rows.prepared?.files.contentHash() : nil
         var asked = try request.composed(programs: programs, task: rows, preferences: preferences, parent: parent?.manifest)
         material = try RunMaterial(request.material)
         if let note = material?.note { notify(note) }

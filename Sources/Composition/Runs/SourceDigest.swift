@@ -17,12 +17,13 @@ struct SourceDigest {
     func save(_ digest: String) throws { try SystemDisk().writeAtomically(Data(digest.utf8), to: file) }
 
     /// Refuses a file with other content; the name decides if the file is gone or the run has recorded no digest.
-    func check(_ path: String, recordedName name: String) throws {
+    func check(_ files: JobFiles, recordedName name: String) throws {
+        let path = files.rows
         let disk = SystemDisk()
         let given = URL(fileURLWithPath: path)
         if disk.exists(file) && disk.exists(given) {
             let recorded = String(decoding: try disk.read(file), as: UTF8.self)
-            if try InputFile(path, kind: "task file").contentHash() == recorded { return }
+            if try files.contentHash() == recorded { return }
         } else if given.lastPathComponent == name {
             return
         }

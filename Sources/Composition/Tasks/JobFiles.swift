@@ -1,4 +1,5 @@
 import Autodidact
+import Documents
 import Foundation
 package import TaskLibrary
 import Texts
@@ -12,12 +13,16 @@ package struct JobFiles: Sendable, Codable {
     private(set) var foundTests: [String] = []
     /// The input and output files of OpenAI's batches, which are read as one if a folder has no other rows.
     private(set) var batchFiles: [String] = []
+    /// The reason to refuse a folder that has no single file to learn from, unless its files form one table.
+    private(set) var folderRefusal: String?
 
     private enum CodingKeys: CodingKey { case rows, test, database }
 
     /// The end of the name of a file of answers that the user has not named.
     package static let answersSuffix = ".answers.jsonl"
     private static let rowExtensions = [".jsonl", ".json", ".ndjson", ".csv", ".tsv", ".txt", ".parquet", ".xlsx", ".gz"]
+    /// The extensions that count if no file with one of the others is named for training.
+    private static let rarerExtensions = [".yaml", ".yml", ".xml", ".conll", ".train", ".valid", ".dev", ".test"]
 
     init(of request: TaskRequest) throws {
         let path = request.name ?? ""
@@ -32,28 +37,40 @@ package struct JobFiles: Sendable, Codable {
             .filter { !($0.split(separator: "/").last ?? "").starts(with: /[.~]/) && !$0.hasSuffix(Self.answersSuffix) }
             .sorted()
         let tables = names.filter { name in Self.rowExtensions.contains { name.lowercased().hasSuffix($0) } }
-        func file(named words: [String]) throws(BadInput) -> String? {
-            let found = tables.filter { $0.lowercased().split { !$0.isLetter }.contains { words.contains(String($0)) } }
-            guard found.count <= 1 else {
-                throw BadInput(
-                    "the folder '\(path)' has several \(words[0]) files "
-                        + "(\(found.prefix(6).joined(separator: ", ").shown)); name the file to learn from "
-                        + "in place of the folder, and the test file with --test")
-            }
-            return found.first.map { folder + $0 }
+        func files(named words: [String], among names: [String]) -> [String] {
+            names.filter { $0.lowercased().split { !$0.isLetter }.contains { words.contains(String($0)) } }
+        }
+        func refusal(ofSeveral found: [String], for split: String) -> String {
+            "the folder '\(path)' has several \(split) files (\(found.prefix(6).joined(separator: ", ").shown)); name the file to learn "
+                + "from in place of the folder, and the test file with --test"
         }
         let batch = Result { try Self.batch(among: tables.map { folder + $0 }) }
         if case .success(let paths) = batch, !paths.isEmpty {
             batchFiles = paths
             return
         }
-        guard let train = try file(named: ["train", "training"]) else {
+        let trainWords = ["train", "training"]
+        let rarer = names.filter { name in Self.rarerExtensions.contains { name.lowercased().hasSuffix($0) } }
+        let candidates = files(named: trainWords, among: tables).isEmpty ? rarer : tables
+        let train = files(named: trainWords, among: candidates)
+        guard train.count == 1 else {
             // A damaged file matters only if the folder has no other rows.
-            if case .failure(let error) = batch { throw error }
-            throw BadInput("the folder '\(path)' has no file with 'train' in its name; name the file to learn from")
+            if train.isEmpty, case .failure(let error) = batch { throw error }
+            folderRefusal = train.isEmpty ? Self.refusal(ofFolder: path) : refusal(ofSeveral: train, for: "train")
+            return
         }
-        rows = train
-        if test == nil { foundTests = try [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]].compactMap(file) }
+        rows = folder + train[0]
+        for words in [["test", "testing"], ["validation", "valid", "val", "dev", "eval"]] where test == nil {
+            let found = files(named: words, among: candidates)
+            guard found.count <= 1 else { throw BadInput(refusal(ofSeveral: found, for: words[0])) }
+            foundTests += found.map { folder + $0 }
+        }
+    }
+
+    /// The reason to refuse a folder that has no layout of rows.
+    static func refusal(ofFolder path: String) -> String {
+        "the folder '\(path)' has no file with 'train' in its name, no folder of texts for each label, and no files with parallel lines; "
+            + "name the file to learn from"
     }
 
     /// The files that are not empty, if each begins with a request, a result or an error of a batch, plain or gzipped; else none.
@@ -72,10 +89,15 @@ package struct JobFiles: Sendable, Codable {
         return found
     }
 
-    /// The digest of the file of rows, or of the digests of a batch's files.
+    /// The digest of the file of rows, or of the digests of a folder's files.
     func contentHash() throws -> String {
-        let hashes = try (batchFiles.isEmpty ? [rows] : batchFiles).map { try InputFile($0, kind: "task file").contentHash() }
-        return batchFiles.isEmpty ? hashes[0] : ContentHash.hexadecimal(of: hashes.joined())
+        func hash(_ path: String) throws -> String { try InputFile(path, kind: "task file").contentHash() }
+        if folderRefusal != nil {
+            // The names of a folder's files may hold the labels.
+            let entries = try DocumentTable.files(in: rows).map { try $0.dropFirst(rows.count).trimmingPrefix("/") + hash($0) }
+            return ContentHash.hexadecimal(of: entries.joined())
+        }
+        return batchFiles.isEmpty ? try hash(rows) : ContentHash.hexadecimal(of: try batchFiles.map(hash).joined())
     }
 
     /// The file that a row of a split is in.

@@ -40,23 +40,25 @@ package struct PreparedJob: Sendable {
         let database = try files.database.map { try OpenedDatabase(path: $0) }
         let (kind, options) = try reading.readerOptions(for: request, host: host)
         let own = options.verifier == nil ? nil : try request.rowVerifier(programs: host)
-        let read = files.read
-        let reader =
+        // An agent or an environment gets its goals as they are written.
+        let sources = try JobSources(files, converting: request.harness == nil ? request : nil, learned: options.learned?.columns)
+        let reader = try await sources.locatingErrors {
             if let harness = request.harness {
                 try await JobReader(
-                    goals: try read(files.rows), test: try (files.test ?? files.foundTests.first).map(read), fields: request.fields,
+                    goals: sources.rows, test: sources.test ?? sources.foundTests.first, fields: request.fields,
                     kind: kind, hasDatabase: database != nil, harness: harness.anchored, options: options
                 ) { try own ?? host.verifier(of: $0, database: database) }
             } else {
                 try await JobReader(
-                    try read(files.rows), test: try files.test.map(read), foundTests: try files.foundTests.map(read),
+                    sources.rows, test: sources.test, foundTests: sources.foundTests,
                     fields: request.fields, kind: kind, hasDatabase: database != nil, options: options
                 ) { try own ?? host.verifier(of: $0, database: database) }
             }
+        }
         files.test = reader.testName
         self.files = files
         job = reader.job
-        notes = reader.notes
+        notes = sources.notes(adding: reader.notes)
         preferences = reader.preferences
         ownVerifier = own
         givenInstruction = reading.instruction ?? reading.learned.map(Self.givenInstruction)
@@ -309,17 +311,8 @@ extension OpenRows {
     package init(_ request: TaskRequest, learned: String?, seconds: Double) throws {
         let files = try JobFiles(of: request)
         guard files.database == nil else { throw BadInput("--teacher is not shown the tables of a database; leave one of them out") }
+        let sources = try JobSources(files, converting: request, learned: nil)
         try self.init(
-            try files.read(files.rows), test: try (files.test ?? files.foundTests.first).map(files.read), fields: request.fields,
-            learned: learned, seconds: seconds)
-    }
-}
-
-extension JobFiles {
-    /// The content of one of the files; a journal and a folder of batches are read as a log.
-    fileprivate func read(_ path: String) throws -> JobReader.File {
-        guard path == rows, !batchFiles.isEmpty else { return (path, try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path)) }
-        let contents = try batchFiles.map { try RowFile.unpacked(OpenedTask.bytes(of: $0), named: $0) }
-        return (path, Array(contents.joined(separator: [UInt8(ascii: "\n")])))
+            sources.rows, test: sources.test ?? sources.foundTests.first, fields: request.fields, learned: learned, seconds: seconds)
     }
 }

@@ -84,7 +84,7 @@ extension ProgramHost {
         do {
             prepared = try await PreparedJob(request, for: reading, host: self)
         } catch let error as JobError {
-            guard let refusal, !error.isOfLog else { throw error }
+            guard let refusal, !error.isOfLog, refusal.fault == .noRule || !request.isDocument else { throw error }
             // The reader of jobs got past the header, so its error is the cause.
             if case .noHeader = refusal.fault, request.verifier == nil { throw error }
             if refusal.fault != .noRule { throw refusal }
@@ -111,9 +111,10 @@ extension TaskRequest {
         return jobOption != nil || verifier == nil && FileManager.default.fileExists(atPath: name + "/")
     }
 
-    /// Whether a file was refused only for want of options that recognition can supply.
-    func mayBeJob(despite refusal: TaskFileError) -> Bool {
-        guard tableOption == nil else { return false }
+    /// Whether a file was refused only for want of a conversion, or of options that recognition can supply.
+    func mayBeJob(despite refusal: TaskFileError) -> Bool { tableOption == nil && (lacksOptions(refusal) || isDocument) }
+
+    private func lacksOptions(_ refusal: TaskFileError) -> Bool {
         if case .noHeader = refusal.fault { return true }
         // Only jobs join several columns.
         if case .missing = refusal.fault, [fields.prompt, fields.answer].contains(where: { $0?.contains(",") == true }) { return true }

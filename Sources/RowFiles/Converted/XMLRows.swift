@@ -1,7 +1,7 @@
 import Texts
 
 /// The rows of an XML document: elements of one name whose attributes and children are their fields.
-enum XMLRows {
+package enum XMLRows {
     private struct Element {
         var fields: [String: [JSONNode]]
         var text = ""
@@ -14,10 +14,10 @@ enum XMLRows {
     private static let mostDepth = 64
 
     /// Whether a text begins with an XML declaration.
-    static func isDeclared(in text: ArraySlice<UInt8>) -> Bool { JSONCutter.content(of: text).starts(with: declaration.utf8) }
+    package static func isDeclared(in text: ArraySlice<UInt8>) -> Bool { JSONCutter.content(of: text).starts(with: declaration.utf8) }
 
     /// The rows; nil if the document is not well-formed, or is not one flat table.
-    static func rows(of text: ArraySlice<UInt8>) -> [RowFile.Row]? {
+    package static func rows(of text: ArraySlice<UInt8>) -> [RowFile.Row]? {
         var scanner = XMLScanner(Array(text))
         var open: [Element] = []
         var rows: [RowFile.Row] = []

@@ -76,7 +76,7 @@ struct DelimitedHeader: Sendable {
         if isQuiz {
             names = Self.likelyNames(of: written)
         } else if names.count(where: { !$0.isEmpty }) < 2, !names.contains(where: { !$0.isEmpty && columns.isRead($0) }) {
-            throw RowFileFault(line: line, fault: .noJSON(line: text.withoutOuterSpace, looksLikeCSV: false))
+            throw RowFileFault(line: line, fault: .noTable(line: text.withoutOuterSpace))
         } else if let fault = Self.fault(of: names, separator: String(UnicodeScalar(separator)), columns: columns, isCertain: isCertain) {
             if case .noHeader = fault, let missingHeader { throw RowFileFault(line: line, fault: missingHeader) }
             throw RowFileFault(line: line, fault: fault)
@@ -145,7 +145,31 @@ struct DelimitedHeader: Sendable {
             mostCells = max(mostCells, cells)
             guard reader.record(between: UInt8(ascii: ",")) != nil, reader.openQuote == nil else { break }
         }
-        return all
+        return aboveOneColumn(all, names: names) ?? all
+    }
+
+    /// Returns a reader that begins at the only column's name, such as `text`; nil unless one follows a title.
+    private static func aboveOneColumn(_ start: RecordReader, names: ColumnNames) -> RecordReader? {
+        if names.acceptsAnyName { return nil }
+        var reader = start
+        for _ in 0...mostTitles {
+            let line = reader
+            guard let cells = reader.record(between: 0)?.cells else { break }
+            let words = cells[0].split { $0 == "\"" || $0.isASCII && separators.contains($0.utf8.first ?? 0) }
+            guard words.contains(where: { names.isRead($0.withoutOuterSpace) }) else { continue }
+            let isAlone = names.isPrompt(cells[0].withoutOuterSpace) && !mayBeTable(start)
+            return isAlone ? line : nil
+        }
+        return nil
+    }
+
+    /// Whether the first two records have the same number of cells, and more than one.
+    private static func mayBeTable(_ start: RecordReader) -> Bool {
+        separators.contains { separator in
+            var reader = start
+            let widths = (0..<2).map { _ in reader.nextRecord(between: separator)?.cells.count ?? 0 }
+            return widths[0] > 1 && widths[0] == widths[1]
+        }
     }
 
     /// Returns a reader that begins at the first line of several words and no number; nil unless a title of one cell comes first.

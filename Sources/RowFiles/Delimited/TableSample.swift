@@ -1,7 +1,7 @@
 import Texts
 
 /// The first records of delimited text, whose content shows whether it has a header, and which names would fit its columns.
-struct TableSample {
+package struct TableSample {
     let separator: UInt8
     /// At least one, all of the same width.
     let records: [[String]]
@@ -27,13 +27,19 @@ struct TableSample {
         return nil
     }
 
+    /// Samples records that are divided into cells already; there must be at least one.
+    package init(records: some Sequence<[String]>) {
+        separator = 0
+        self.records = Array(records.prefix(Self.mostRecords))
+    }
+
     /// Whether a cell cannot be a name: names are short, and neither numbers nor questions.
-    static func isData(_ cell: String) -> Bool {
+    package static func isData(_ cell: String) -> Bool {
         Double(cell) != nil || cell.count > 40 || cell.contains("?") || cell.split(separator: " ").count > 2
     }
 
     /// Whether a record clearly names the columns below it: it has words above numbers, or a value outside a closed set of labels.
-    static func isHeader(_ first: [String], above rows: some Sequence<[String]>) -> Bool {
+    package static func isHeader(_ first: [String], above rows: some Sequence<[String]>) -> Bool {
         let sample: [[String]] = Array(rows.prefix(mostRecords))
         var differs = false
         for (column, name) in first.enumerated() where !name.isEmpty {
@@ -65,7 +71,7 @@ struct TableSample {
     }
 
     /// Names by content: `text`, or `text1` and `text2`; `id`; `label`, `score` or `answer` if one other column is left; else `column3`.
-    var names: [String] {
+    package var names: [String] {
         let columns = self.columns
         var names = columns.indices.map { "column\($0 + 1)" }
         let id = columns.count > 2 ? columns.firstIndex(where: Self.areIdentifiers) : nil

@@ -1,4 +1,4 @@
-import Texts
+package import Texts
 
 /// The code page that was guessed for a file that is not in a Unicode encoding.
 public struct EncodingGuess: Sendable, Hashable {
@@ -24,7 +24,7 @@ extension EncodingGuess: CustomStringConvertible {
 
 extension TextEncoding {
     /// The text of a file of rows in UTF-8 without byte order marks, and the code page if one was guessed.
-    static func utf8(_ bytes: [UInt8]) throws(TaskFileFault) -> (text: ArraySlice<UInt8>, guess: EncodingGuess?) {
+    package static func utf8(_ bytes: [UInt8]) throws(TaskFileFault) -> (text: ArraySlice<UInt8>, guess: EncodingGuess?) {
         do {
             let (text, page) = try decoded(bytes)
             return (withoutInnerMarks(text), page.map { EncodingGuess(name: $0, text: Array(text)) })

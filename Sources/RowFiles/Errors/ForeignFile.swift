@@ -20,7 +20,7 @@ public enum ForeignFile: Sendable, Hashable, CaseIterable {
     case pointer
 
     /// Recognises the format of a file; nil if it may hold rows that can be read.
-    init?(_ bytes: [UInt8]) {
+    package init?(_ bytes: [UInt8]) {
         func begins(_ mark: [UInt8], at place: Int = 0) -> Bool { bytes.dropFirst(place).starts(with: mark) }
         func begins(_ mark: String, at place: Int = 0) -> Bool { begins(Array(mark.utf8), at: place) }
         let start = String(decoding: bytes.prefix(64).drop { $0.isSpace || $0 > 0x7F }, as: UTF8.self).lowercased()

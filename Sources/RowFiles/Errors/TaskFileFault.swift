@@ -26,6 +26,10 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
     case unreadableFile(reason: String)
     /// The first record of a table is not a header; `likely` are names that would fit its cells. A workbook has no separator.
     case noHeader(likely: [String], separator: String)
+    /// A text is neither JSON nor a table with a known column; `line` is its first line.
+    case noTable(line: String)
+    /// A document or a folder cannot be converted to rows; `reason` includes the remedy.
+    case unconvertible(reason: String)
     /// A table has a name twice.
     case repeatedColumn(String)
     /// A record has more cells than there are names.
@@ -125,6 +129,10 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
             "cell \(cell.shown) has a formula without a saved value; open the workbook in a spreadsheet program and save it again"
         case .unreadableFile(let reason): "cannot be read (\(reason.shown)); check its name and permissions"
         case .noHeader: "the first line must name the columns, such as prompt and answer"
+        case .noTable(let line):
+            "the first line ('\(String(line.prefix(40)).shown)') names no column of texts; give a table a header such as text,label, and "
+                + "a plain list of texts a first line 'text'"
+        case .unconvertible(let reason): reason
         case .repeatedColumn(let name): "the first line names column '\(name.shown)' twice; rename one of them"
         case .tooManyCells(let found, let expected):
             "the record has \(found) cells, and the first line names \(expected); put text that holds a separator into double quotes"

@@ -3,9 +3,9 @@ import Texts
 /// A splitter of JSON text into unparsed values, so that each row is parsed on its own and a faulty row does not affect others.
 ///
 /// Only brackets, quotes and commas are looked at. Positions are those of the bytes that it was given.
-struct JSONCutter {
+package struct JSONCutter {
     /// A syntax error: its position, and the token that was expected there.
-    struct Gap: Error, Hashable {
+    package struct Gap: Error, Hashable {
         let position: Int
         let expected: String
     }
@@ -18,14 +18,14 @@ struct JSONCutter {
     }
 
     /// The text without white space before it.
-    static func content(of text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
+    package static func content(of text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         var cutter = JSONCutter(text)
         cutter.skipSpace()
         return text[cutter.position...]
     }
 
     /// The values of a sequence; commas between them, as in an array without its brackets, are allowed.
-    static func values(of text: ArraySlice<UInt8>) throws(Gap) -> [ArraySlice<UInt8>] {
+    package static func values(of text: ArraySlice<UInt8>) throws(Gap) -> [ArraySlice<UInt8>] {
         var (cutter, values) = (JSONCutter(text), [ArraySlice<UInt8>]())
         cutter.skipSpace()
         while cutter.next != nil {
@@ -44,7 +44,7 @@ struct JSONCutter {
     }
 
     /// The elements of an array.
-    static func elements(of array: ArraySlice<UInt8>) throws(Gap) -> [ArraySlice<UInt8>] {
+    package static func elements(of array: ArraySlice<UInt8>) throws(Gap) -> [ArraySlice<UInt8>] {
         var (cutter, elements) = (JSONCutter(array), [ArraySlice<UInt8>]())
         try cutter.pass("[")
         cutter.skipSpace()
@@ -56,7 +56,7 @@ struct JSONCutter {
     }
 
     /// The members of an object, in their order.
-    static func members(of object: ArraySlice<UInt8>) throws(Gap) -> [(name: String, value: ArraySlice<UInt8>)] {
+    package static func members(of object: ArraySlice<UInt8>) throws(Gap) -> [(name: String, value: ArraySlice<UInt8>)] {
         var (cutter, members) = (JSONCutter(object), [(name: String, value: ArraySlice<UInt8>)]())
         try cutter.pass("{")
         cutter.skipSpace()
@@ -174,5 +174,5 @@ struct JSONCutter {
 
 extension UInt8 {
     /// Whether the byte is white space between JSON's values.
-    var isSpace: Bool { self == 0x20 || self == 0x09 || self == 0x0D || self == 0x0A }
+    package var isSpace: Bool { self == 0x20 || self == 0x09 || self == 0x0D || self == 0x0A }
 }

@@ -5,18 +5,18 @@ import Texts
 /// The supported layouts are a sequence of objects, one a line or not; an array of objects; such an array nested under one or more keys,
 /// beside other members; objects under keys of their own; and column-oriented tables as pandas and datasets write them: a list or a
 /// numbered object for each column, or `columns` with `data`.
-struct JSONRows {
+package struct JSONRows {
     /// The rows, each with its offset in the text; nil for a row that was assembled from columns.
-    typealias Rows = [(start: Int?, json: ArraySlice<UInt8>)]
+    package typealias Rows = [(start: Int?, json: ArraySlice<UInt8>)]
 
-    private(set) var rows: Rows = []
+    package private(set) var rows: Rows = []
 
     /// Cuts a text that begins with a bracket.
     ///
     /// If a line is invalid, each line is taken as a row, so that the fault affects no other.
     ///
     /// - Throws: A fault of the text as a whole, with its place.
-    init(_ text: ArraySlice<UInt8>, names: ColumnNames) throws(RowFileFault) {
+    package init(_ text: ArraySlice<UInt8>, names: ColumnNames) throws(RowFileFault) {
         var lists: [String] = []
         do throws(JSONCutter.Gap) {
             let values = try JSONCutter.values(of: text)

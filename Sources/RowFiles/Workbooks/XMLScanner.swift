@@ -1,8 +1,8 @@
 /// A pull parser for the tags and texts of an XML document in UTF-8.
 ///
 /// Names lose their namespace prefix; a DTD is refused.
-struct XMLScanner {
-    enum Event {
+package struct XMLScanner {
+    package enum Event {
         /// An empty element gives `start` and then `end`.
         case start(String, attributes: [String: String])
         case end(String)
@@ -16,10 +16,13 @@ struct XMLScanner {
 
     private static let entities: [String: Unicode.Scalar] = ["amp": "&", "lt": "<", "gt": ">", "quot": "\"", "apos": "'"]
 
-    init(_ bytes: [UInt8]) { rest = bytes[...] }
+    package init(_ bytes: [UInt8]) { rest = bytes[...] }
+
+    /// The number of bytes that have been read.
+    package var position: Int { rest.startIndex }
 
     /// The next event; nil at the end of the document.
-    mutating func next() throws(ReadingFault) -> Event? {
+    package mutating func next() throws(ReadingFault) -> Event? {
         if let name = pendingEnd {
             pendingEnd = nil
             return .end(name)

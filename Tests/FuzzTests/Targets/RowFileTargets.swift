@@ -1,4 +1,5 @@
 import Autodidact
+import Documents
 import Foundation
 import TestSupport
 
@@ -45,6 +46,34 @@ let rowFileTargets = [
             for fault in faults.prefix(20) {
                 try require(Refusal.fault(of: fault, places: ["rows."]) == nil, "the fault of a row is told badly: \(fault)")
             }
+        }),
+    FuzzTarget(
+        "document",
+        words: [
+            "&a ", "*a", "<<: ", "? ", "\n---\n", "\n- ", "|\n", "<!DOCTYPE", "<![CDATA[", "&#x", "\"train\"", "\"data\"", "__label__",
+            "](", "\u{10FFFD}",
+        ],
+        places: ["rows."],
+        corpus: {
+            let question = #"{"question": "How many are there?", "answers": [{"text": "3"}]}"#
+            let choice = #"{"result": [{"from_name": "topic", "type": "choices", "value": {"choices": ["a"]}}]}"#
+            let texts = [
+                ("json", #"{"data": [{"title": "a", "paragraphs": [{"context": "It has 3.", "qas": [\#(question), \#(question)]}]}]}"#),
+                ("json", #"{"train": [["to Ulm now", "go"]], "test": [["stop it", "stop"]]}"#),
+                ("json", #"[{"id": 1, "data": {"text": "a"}, "annotations": [\#(choice)]}]"#),
+                ("yaml", "- &a {text: a, label: x}\n- <<: *a\n  text: b\n"),
+                ("yaml", "nlu:\n- intent: go\n  examples: |\n    - to [Ulm](city)\n    - on\n"),
+                ("xml", #"<all><s id="1">in <e type="LOC">Ulm</e></s><s>a &amp; b</s></all>"#),
+                ("txt", "__label__a one, two\n__label__b three\n"),
+            ]
+            return texts.map { FuzzInput("rows.\($0.0)", $0.1.utf8) }
+        },
+        run: { input in
+            let name = input.files[0].name
+            let options = DocumentTable.Options(named: [], namesAll: false, usualNames: []) { _ in false }
+            guard let table = try DocumentTable(input.bytes, named: name, options: options) else { return }
+            let file = try RowFile(table.bytes, named: name)
+            try require(zip(file.rows, file.rows.dropFirst()).allSatisfy { $0.number < $1.number }, "rows stand in no order")
         }),
     // The sheet is mutated before it is packed, since the archive's checksum would refuse nearly every mutation.
     FuzzTarget(

@@ -7,15 +7,23 @@ import Texts
 
 @Suite("Rows that are streamed and written again")
 struct RowStreamTests {
-    private func read(_ bytes: [UInt8], chunkSize: Int = 7, keepsMarks: Bool = false) throws -> (stream: RowStream, rows: [StreamedRow]) {
+    private func read(_ bytes: [UInt8], chunkSize: Int = 7, keepsMarks: Bool = false, keepsEmptyRows: Bool = false) throws -> (
+        stream: RowStream, rows: [StreamedRow]
+    ) {
         let place = FileManager.default.temporaryDirectory.appendingPathComponent("stream-\(UUID().uuidString)")
         try Data(bytes).write(to: place)
         defer { #expect(throws: Never.self) { try FileManager.default.removeItem(at: place) } }
         var stream = try RowStream(path: place.path, promptColumns: ["message"], chunkSize: chunkSize, headSize: 64)
         stream.keepsMarks = keepsMarks
+        stream.keepsEmptyRows = keepsEmptyRows
         var rows: [StreamedRow] = []
         while case let more = try stream.next(3), !more.isEmpty { rows += more }
         return (stream, rows)
+    }
+
+    @Test("blank lines at the end of one column are no rows, but those within it and quoted empty cells are")
+    func blankLines() throws {
+        #expect(try read(Array("text\na\n\nb\n\"\"\n\r\n\n".utf8), keepsEmptyRows: true).rows.map(\.number) == [2, 3, 4, 5])
     }
 
     static func lines(below start: String = "", above end: String = "", _ line: (Int) -> String) -> String {

@@ -41,6 +41,11 @@ struct TextLayoutTests {
     @Test("a header with one known name is found below a title")
     func title() throws { #expect(try rows("Lamps in May,\n,\nid,text\n1,a\n") == [#"{"id":"1","text":"a"}"#]) }
 
+    @Test("the only column's name is found below a title or comments", arguments: ["Lamps in May\n", "# By Ann, in May\n\n# 2 rows\n"])
+    func titleAboveOneColumn(title: String) throws {
+        #expect(try rows(title + "text\non,off\ndark\n") == [#"{"text":"on,off"}"#, #"{"text":"dark"}"#])
+    }
+
     @Test("the advised header has the table's separator and order")
     func advisedHeader() {
         let error = #expect(throws: TaskFileError.self) { try rows("on;Well, the lamp is lit\noff;It is dark, cold, and late\n") }

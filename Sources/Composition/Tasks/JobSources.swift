@@ -1,0 +1,112 @@
+import Autodidact
+import Documents
+import Foundation
+package import TaskLibrary
+import Texts
+
+/// The contents of a job's files; a document or a folder is converted to rows, and a journal or a folder of batches to a log.
+struct JobSources {
+    let rows: JobReader.File
+    let test: JobReader.File?
+    let foundTests: [JobReader.File]
+    private let tables: [DocumentTable]
+
+    /// Reads the files.
+    ///
+    /// - Parameters:
+    ///   - request: The request that names the columns; nil if no file is converted.
+    ///   - learned: The columns of the job that a model has learned.
+    init(_ files: JobFiles, converting request: TaskRequest?, learned: JobColumns?) throws {
+        var tables: [DocumentTable] = []
+        let options = request.map { DocumentTable.Options(for: $0, learned: learned) }
+        func read(_ path: String) throws -> JobReader.File {
+            if path == files.rows, !files.batchFiles.isEmpty {
+                let contents = try files.batchFiles.map { try RowFile.unpacked(OpenedTask.bytes(of: $0), named: $0) }
+                return (path, Array(contents.joined(separator: [UInt8(ascii: "\n")])))
+            }
+            if FileManager.default.fileExists(atPath: path + "/") {
+                let refusal = (path == files.rows ? files.folderRefusal : nil) ?? "'\(path)' is a folder without rows; name the test file"
+                guard let table = try DocumentTable(folder: path) else { throw BadInput(refusal) }
+                tables.append(table)
+                return (path, table.bytes)
+            }
+            let bytes = try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path)
+            guard let options, !Job.isFile(bytes), let table = try DocumentTable(bytes, named: path, options: options) else {
+                return (path, bytes)
+            }
+            tables.append(table)
+            return (path, table.bytes)
+        }
+        rows = try read(files.rows)
+        test = try files.test.map(read)
+        foundTests = try files.foundTests.map(read)
+        self.tables = tables
+    }
+
+    /// The remarks on the conversions, and then those of a reader with the places of their rows in the documents.
+    func notes(adding others: [String]) -> [String] {
+        tables.flatMap(\.notes) + others.map { note in tables.reduce(note) { $1.located($0) } }
+    }
+
+    /// Calls a reader of the files, and adds the place in its document to the error of a row.
+    func locatingErrors(in read: () async throws -> JobReader) async throws -> JobReader {
+        do { return try await read() } catch let error as TaskFileError { throw tables.reduce(error) { $1.located($0) } }
+    }
+}
+
+/// The rows of a document to which a model is applied.
+package struct DocumentRows {
+    private let path: String
+    private let table: DocumentTable
+
+    /// Converts the file at a path; nil if it is a table as it stands, or has the prompt's columns without a conversion.
+    package init?(at path: String, promptOf columns: JobColumns) throws {
+        let prompt = columns.prompt.isEmpty ? columns.impliedPrompt ?? [] : columns.prompt
+        guard let table = try DocumentTable(at: path, options: DocumentTable.Options(named: prompt, namesAll: true)) else { return nil }
+        (self.path, self.table) = (path, table)
+    }
+
+    /// Remarks for the user.
+    package var notes: [String] { table.notes }
+
+    /// The rows from the beginning.
+    package func stream() throws -> RowStream { try RowStream(converted: table.bytes, path: path) }
+}
+
+extension TaskRequest {
+    /// Whether the file needs a conversion to rows, which only the reader of jobs makes.
+    var isDocument: Bool {
+        guard harness == nil, isFile, let name else { return false }
+        // The reader of jobs reports the fault of a document.
+        do { return try DocumentTable(at: name, options: DocumentTable.Options(for: self, learned: nil)) != nil } catch {
+            if case .unconvertible? = (error as? TaskFileError)?.fault { return true }
+            return false
+        }
+    }
+}
+
+extension DocumentTable {
+    /// Converts the file at a path, which is loaded only if its start shows that it may be a document.
+    fileprivate init?(at path: String, options: Options) throws {
+        _ = try InputFile(path, kind: "file of rows")
+        // The reader of rows says why a file cannot be opened.
+        guard let file = FileHandle(forReadingAtPath: path) else { return nil }
+        let start = [UInt8](try file.read(upToCount: Self.startSize) ?? Data())
+        guard Self.mayConvert(start: start, named: path, options: options) else { return nil }
+        try self.init(start.count < Self.startSize ? start : try OpenedTask.bytes(of: path), named: path, options: options)
+    }
+}
+
+extension DocumentTable.Options {
+    fileprivate init(named: [String], namesAll: Bool) {
+        self.init(named: named, namesAll: namesAll, usualNames: JobColumns.usualNames, isLogged: JobReader.isLoggedCall)
+    }
+
+    /// The options for the columns that a request names, and else for those that a model has learned.
+    fileprivate init(for request: TaskRequest, learned: JobColumns?) {
+        func columns(_ option: String?) -> [String]? { option?.split(separator: ",").map(\.withoutOuterSpace) }
+        let prompt = columns(request.fields.prompt) ?? learned.map { $0.prompt.isEmpty ? $0.impliedPrompt ?? [] : $0.prompt } ?? []
+        let answer = columns(request.fields.answer ?? learned?.answer ?? learned?.impliedAnswer) ?? []
+        self.init(named: prompt + answer, namesAll: !prompt.isEmpty && (!answer.isEmpty || request.verifier != nil))
+    }
+}
