@@ -62,7 +62,8 @@ struct NestedJSONTests {
         ),
         (#"{"spam": ["a", "b"], "ham": ["c", "d"]}"#, ["label=spam text=a", "label=spam text=b", "label=ham text=c", "label=ham text=d"]),
         (
-            #"{"intents": [{"tag": "greet", "patterns": ["hi you", "good day"], "responses": ["Hi"]}, {"tag": "leave", "patterns": ["bye"]}]}"#,
+            #"{"intents": [{"tag": "greet", "patterns": ["hi you", "good day"], "responses": ["Hi"]}, "#
+                + #"{"tag": "leave", "patterns": ["bye"]}]}"#,
             ["responses=[Hi] tag=greet text=hi you", "responses=[Hi] tag=greet text=good day", "tag=leave text=bye"]
         ),
         (
@@ -108,7 +109,7 @@ struct NestedJSONTests {
             #"{"text": "Ann lives in the old town", "marks": [{"text": "the old town", "label": "LOC"}]}"#,
             #"{"text": "the soup was cold", "aspects": [{"term": "soup", "polarity": "bad"}]}"#,
             #"{"messages": [{"role": "user", "content": "how are you today"}], "tools": [{"description": "it does a thing"}]}"#,
-            #"{"id": "q1", "question": {"stem": "Which one shines?", "choices": [{"text": "the sun above", "label": "A"}]}, "answerKey": "A"}"#,
+            #"{"id": "q1", "question": {"stem": "Which one shines?", "choices": [{"text": "the sun", "label": "A"}]}, "answerKey": "A"}"#,
             #"{"instruction": "write a quiz", "output": [{"question": "what is it", "answer": "a cat"}]}"#,
             #"{"sentences": ["it was good", "we left early"], "label": "up"}"#, #"{"sentence": ["in", "Ulm"], "tags": ["O", "B"]}"#,
             #"{"text": ["it was good", "we left early"], "summary": "a short visit"}"#,
@@ -149,6 +150,7 @@ struct NestedJSONTests {
     func faults() {
         #expect(refusal("[[\"a b c\", 1],\n [\"d e f\" 2]]").hasPrefix("f:2: column 11 is not JSON"))
         #expect(refusal("[[\"a b c\", 1],\n 7]").hasPrefix("f:2: element [1] is not a list"))
+        #expect(refusal("[[" + String(repeating: "1,", count: 500) + "1]]").hasPrefix("f:1: list [0] has more than 500 cells"))
         #expect(refusal(String(repeating: "[", count: 5_000) + String(repeating: "]", count: 5_000)).contains("deeper than 64 levels"))
     }
 

@@ -72,7 +72,8 @@ struct ToolExportTests {
         #expect(try rows(yaml) == expected)
         #expect(try table(yaml)?.file.rows.map(\.number) == [5, 6, 12])
         let markdown =
-            "## intent:travel\n- to [Köln](city) now <!-- a -->\n* to [NY](city:New York)\n## synonym:city\n- town\n## intent:greet\n- hi [sic]"
+            "## intent:travel\n- to [Köln](city) now <!-- a -->\n* to [NY](city:New York)\n"
+            + "## synonym:city\n- town\n## intent:greet\n- hi [sic]"
         #expect(try rows(markdown) == expected)
     }
 

@@ -125,7 +125,7 @@ struct XMLText {
         writer.write("{")
         if isMixed {
             write("text", DocumentValue(element.text))
-            write("spans", DocumentValue(list: element.children.filter { $0.length > 0 }.map(Self.span)))
+            write("spans", DocumentValue(list: element.children.filter { $0.length > 0 }.map(Self.entity)))
         } else if element.hasOwnText {
             write("text", DocumentValue(element.text.withoutOuterSpace))
         }
@@ -171,7 +171,7 @@ struct XMLText {
     }
 
     /// An element within a text as an entity, whose label is its `type` or its name.
-    private static func span(of element: Element) -> DocumentValue {
+    private static func entity(of element: Element) -> DocumentValue {
         let label = ["type", "TYPE", "label"].lazy.compactMap { element.attributes[$0] }.first ?? element.name
         return DocumentValue(span: element.text, label: label, start: element.offset)
     }

@@ -8,6 +8,9 @@ struct Record {
     /// The way to the record, such as `data[3].qas[0]` or a file of a folder; empty if its line says as much.
     var path = ""
 
+    /// The most fields of records that are converted; the search among them takes quadratic time.
+    static let mostFields = 500
+
     /// The field that holds the key under which a record was found, until `RecordShaper` names it.
     static let key = "\u{0}key"
 

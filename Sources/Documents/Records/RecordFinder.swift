@@ -95,6 +95,11 @@ struct RecordFinder {
                 throw .unconvertible(
                     line: document.line(of: element), "element \(place.shown) is not \(kind), as the first one is; correct or remove it")
             }
+            guard element.isChat || element.elements.count <= Record.mostFields else {
+                throw .unconvertible(
+                    line: document.line(of: element),
+                    "list \(place.shown) has more than \(Record.mostFields) cells; write each row as an object with named fields")
+            }
             found.append(record(of: element, path: place))
         }
         return found

@@ -25,7 +25,7 @@ struct RecordShaper {
             (self.records, notes, hasChanged) = (export.records, export.notes, true)
         } else {
             for _ in 0..<Self.mostSteps {
-                guard try takeStep() else { break }
+                guard self.records.sample.names.count <= Record.mostFields, try takeStep() else { break }
                 hasChanged = true
             }
         }
@@ -98,7 +98,7 @@ struct RecordShaper {
 
     /// The field that lists the examples of these records; nil if they are rows themselves.
     private static func groupField(of parents: [Record], depth: Int) -> String? {
-        guard depth < mostSteps, !parents.mostSatisfy(isRow) else { return nil }
+        guard depth < mostSteps, parents.names.count <= Record.mostFields, !parents.mostSatisfy(isRow) else { return nil }
         let candidates = parents.names.filter { name in
             let lists = parents.values(of: name)
             guard !FieldName.isPartOfRow(name), 2 * lists.count >= parents.count else { return false }
@@ -192,7 +192,9 @@ struct RecordShaper {
         }
         let hasInput = sample.names.contains { FieldName.isInput($0) && !objects.contains($0) && !sample.values(of: $0).isEmpty }
         func holdsText(_ name: String) -> Bool { Self.hasText(contents(name)) || contents(name).mostSatisfy(Self.isRow) }
-        guard !hasInput, objects.contains(where: holdsText) else { return false }
+        guard !hasInput, objects.allSatisfy({ contents($0).names.count <= Record.mostFields }), objects.contains(where: holdsText) else {
+            return false
+        }
         guard Self.hasOnlyIdentifiers(sample) || objects.contains(where: { contents($0).mostSatisfy(Self.isRow) }) else { return false }
         let wrappers = objects.filter { holdsText($0) || contents($0).names.contains(where: FieldName.isAnswer) }
         for index in records.indices {
