@@ -14,6 +14,7 @@ import subprocess
 import tempfile
 from collections import Counter
 from dataclasses import dataclass
+from fnmatch import fnmatchcase
 from pathlib import Path
 
 HERE = Path(__file__).resolve().parent
@@ -23,9 +24,11 @@ SUMMARY = re.compile(r"^The rows were taken for (.+?): \d+ \w+ to learn from", r
 KINDS = {
     "JSON objects that quote entities": "entities",
     "JSON objects": "objects",
+    "Python programs": "programs",
     "SQL queries": "queries",
     "answers that must be equal": "exact",
     "free text": "text",
+    "mathematics": "math",
     "multiple choice": "choices",
     "questions on a passage": "passages",
     "sets of labels": "label-sets",
@@ -35,25 +38,53 @@ KINDS = {
 
 
 @dataclass(frozen=True)
+class Columns:
+    """The right columns of prompts or of answers, in the notation that public_files.txt explains."""
+
+    cell: str
+
+    @property
+    def choices(self) -> list[list[str]]:
+        """The right sets of names; none if the columns are described by their content."""
+        return [] if self.cell.startswith("~") else [[name for name in choice.split(",") if name] for choice in self.cell.split(" or ")]
+
+    def match(self, found: list[str], example: str) -> bool:
+        """Whether the program has read the right columns, given their names and their text in one row."""
+        if not self.choices:
+            return re.search(self.cell[1:], example) is not None
+        return any(
+            all(any(is_named(column, name) for column in found) for name in choice if not name.endswith("?"))
+            and all(any(is_named(column, name) for name in choice) for column in found)
+            for choice in self.choices
+        )
+
+
+@dataclass(frozen=True)
 class PublicFile:
-    """A line of the list; column names are in small letters."""
+    """A line of a list."""
 
     path: Path
     kinds: set[str]
-    prompts: set[str]
-    answers: set[str]
+    prompts: Columns
+    answers: Columns
     options: list[str]
 
     @classmethod
     def parse(cls, line: str) -> "PublicFile":
-        repository, path, kinds, prompts, answers, options = (cell.strip() for cell in line.split("|"))
-        return cls(Path(repository, path), names(kinds), names(prompts), names(answers), shlex.split(options))
+        # A regular expression may have a bar too, but without spaces around it.
+        repository, path, kinds, prompts, answers, *options = (cell.strip() for cell in re.split(r"(?<= )\|(?= |$)", line))
+        whole_path = Path(repository.partition("@")[0], path)
+        return cls(whole_path, set(kinds.split(",")), Columns(prompts), Columns(answers), shlex.split("".join(options)))
 
-    def is_described_by(self, summary: str) -> bool:
+    @property
+    def right_job(self) -> str:
+        return f"{' or '.join(sorted(self.kinds))}, from {self.prompts.cell or 'nothing'} to {self.answers.cell or 'nothing'}"
+
+    def is_described_by(self, summary: str, prompt: str = "", answer: str = "") -> bool:
+        """Whether a summary, with the prompt and the answer of an example, states the right job."""
         kind = next((kind for words, kind in KINDS.items() if summary.startswith(words)), re.split("[ ,]", summary)[0])
-        needed = {name for name in self.prompts if not name.endswith("?")}
-        allowed = {name.removesuffix("?") for name in self.prompts}
-        return kind in self.kinds and needed <= columns(summary, "prompts") <= allowed and columns(summary, "answers") == self.answers
+        has_columns = self.prompts.match(columns(summary, "prompts"), prompt) and self.answers.match(columns(summary, "answers"), answer)
+        return kind in self.kinds and has_columns
 
     def is_remedied_by(self, refusal: str) -> bool:
         """Whether the message prints each option with exactly its value."""
@@ -61,14 +92,20 @@ class PublicFile:
         return all(f" {shlex.join(pair)} " in f" {refusal} " for pair in pairs)
 
 
-def names(cell: str) -> set[str]:
-    return set(cell.lower().split(",")) - {""}
+def read_list(path: Path) -> list[PublicFile]:
+    return [PublicFile.parse(line) for line in path.read_text(encoding="utf-8").splitlines() if line and not line.startswith("#")]
 
 
-def columns(summary: str, role: str) -> set[str]:
+def is_named(column: str, name: str) -> bool:
+    """Whether a name of a list means a column of the program, which ignores case, spaces and hyphens."""
+    found, listed = (re.sub("[ -]", "_", text.lower()) for text in (column, name.removesuffix("?")))
+    return fnmatchcase(found, listed) or fnmatchcase(found, f"*.{listed}")
+
+
+def columns(summary: str, role: str) -> list[str]:
     """The columns that a summary names for "prompts" or "answers"."""
-    found = re.search(rf"{role} in '(.+?)'(?:,|$)", summary)
-    return set(found[1].lower().split("' and '")) if found else set()
+    found = re.search(rf"{role} in '(.+?)'(?: and \d+ more)?(?:,|$)", summary)
+    return found[1].split("' and '") if found else []
 
 
 def recognise(program: str, path: Path, options: list[str]) -> tuple[bool, str]:
@@ -99,8 +136,7 @@ def judge(program: str, folder: Path, file: PublicFile) -> tuple[str, str]:
     if not is_accepted:
         return "refused", message
     if not file.is_described_by(message):
-        right = f"{' or '.join(sorted(file.kinds))}, from {sorted(file.prompts)} to {sorted(file.answers)}"
-        return "wrong", f"{message} [should be {right}]"
+        return "wrong", f"{message} [should be {file.right_job}]"
     return outcome, message
 
 
@@ -109,8 +145,7 @@ def main() -> None:
     parser.add_argument("folder", type=Path, help="holds the files as OWNER/NAME/PATH")
     parser.add_argument("--program", default=str(HERE.parents[1] / ".build/release/autodidact"), help="the program to measure")
     arguments = parser.parse_args()
-    lines = (HERE / "public_files.txt").read_text(encoding="utf-8").splitlines()
-    files = [PublicFile.parse(line) for line in lines if line and not line.startswith("#")]
+    files = read_list(HERE / "public_files.txt")
     counts: Counter[str] = Counter()
     for file in files:
         outcome, message = judge(arguments.program, arguments.folder.resolve(), file)
