@@ -89,6 +89,7 @@ let package = Package(
         .target(name: "Autodidact", dependencies: ["InnerLoops", "Randomness", "Texts"], swiftSettings: quick),
         .target(
             name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "Texts"], swiftSettings: optimised),
+        .target(name: "TableWriting", dependencies: ["RowFiles", "Texts"], swiftSettings: optimised),
         .target(name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Simulations", dependencies: ["Randomness"], swiftSettings: optimised),
         .target(name: "Systems", dependencies: ["Autodidact", "Randomness", "Simulations", "TaskLibrary", "Texts"], swiftSettings: quick),
@@ -145,7 +146,7 @@ let package = Package(
             name: "Improvement",
             dependencies: [
                 "Autodidact", "AutodidactRuntime", "Backends", "Composition", "LanguageModel", "Observability", "Platform", "Predictors",
-                "Queries", "Randomness", "Remote", "Reports", "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Queries", "Randomness", "Remote", "Reports", "RunStore", "Systems", "TableWriting", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
         ),
@@ -227,6 +228,7 @@ let package = Package(
         .testTarget(
             name: "AnswersTests", dependencies: ["Answers", "Randomness", bigInt], exclude: ["Mathematics/Pairs"], swiftSettings: quick
         ),
+        .testTarget(name: "TableWritingTests", dependencies: ["TableWriting", "RowFiles", "Texts"], swiftSettings: quick),
         .testTarget(
             name: "TaskLibraryTests",
             dependencies: ["TaskLibrary", "Answers", "RowFiles", "Autodidact", "Randomness", "TestSupport", "Texts"],

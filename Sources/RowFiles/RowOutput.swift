@@ -4,14 +4,16 @@ import Texts
 package enum RowOutput: Sendable, Hashable {
     /// One object a line, ending in LF.
     case jsonLines
+    /// The same with one member for each of `columns`, in their order, and null for a missing field; it is converted to a table.
+    case alignedJSONLines(columns: [String])
     /// RFC 4180, with lines ending in CR LF. Only the fields that `columns` names are written.
     ///
     /// An added cell that a spreadsheet would take as a formula gets a leading apostrophe. With `guardsInput` the row's own cells and
     /// the column names do too.
     case csv(columns: [String], separator: Character, guardsInput: Bool)
 
-    /// A cell after a row's own; a text of nil is null or an empty cell, and JSON does not quote a number or a Boolean.
-    package typealias AddedCell = (name: String, text: String?, isNumber: Bool)
+    /// A cell after a row's own; a text of nil is null or an empty cell, and JSON lines do not quote a text that is JSON already.
+    package typealias AddedCell = (name: String, text: String?, isJSON: Bool)
 
     /// The line of column names; empty for JSON lines.
     package func header(adding names: [String]) -> String {
@@ -25,12 +27,12 @@ package enum RowOutput: Sendable, Hashable {
         case .jsonLines:
             // A table may have several columns without a name, but an object cannot have one name twice.
             let hasSeveralUnnamed = row.fields.count { $0.name.isEmpty } > 1
-            var fields = row.fields.enumerated().map { ($1.name.isEmpty && hasSeveralUnnamed ? "column\($0 + 1)" : $1.name, $1.json) }
-            for cell in added { fields.append((cell.name, (cell.isNumber ? cell.text : cell.text?.jsonLiteral) ?? "null")) }
-            return "{" + fields.map { "\($0.jsonLiteral): \($1)" }.joined(separator: ", ") + "}\n"
+            let fields = row.fields.enumerated().map { ($1.name.isEmpty && hasSeveralUnnamed ? "column\($0 + 1)" : $1.name, $1.json) }
+            return Self.object(fields, adding: added)
+        case .alignedJSONLines(let columns):
+            return Self.object(Array(zip(columns, Self.values(of: row, in: columns))), adding: added)
         case .csv(let columns, let separator, let guardsInput):
-            var values = Dictionary(grouping: row.fields, by: \.name).mapValues { $0[...] }
-            let cells = columns.map { values[$0]?.popFirst().map { Self.cell(json: $0.json) } ?? "" }
+            let cells = Self.values(of: row, in: columns).map(Self.cell(json:))
             let own = guardsInput ? cells.map(Self.guarded) : cells
             return Self.record(own + added.map { Self.guarded($0.text ?? "") }, separator: separator)
         }
@@ -77,5 +79,16 @@ package enum RowOutput: Sendable, Hashable {
     package static func fourDecimals(_ value: Double?) -> String? {
         guard let value, let units = Int(exactly: (abs(value) * 10_000).rounded()) else { return nil }
         return (value < 0 && units > 0 ? "-" : "") + "\(units / 10_000)." + String(10_000 + units % 10_000).dropFirst()
+    }
+
+    /// The JSON of a row's value in each column; several columns may have one name.
+    private static func values(of row: StreamedRow, in columns: [String]) -> [String] {
+        var values = Dictionary(grouping: row.fields, by: \.name).mapValues { $0[...] }
+        return columns.map { values[$0]?.popFirst()?.json ?? "null" }
+    }
+
+    private static func object(_ own: [(String, String)], adding added: [AddedCell]) -> String {
+        let fields: [(String, String)] = own + added.map { ($0.name, ($0.isJSON ? $0.text : $0.text?.jsonLiteral) ?? "null") }
+        return "{" + fields.map { "\($0.jsonLiteral): \($1)" }.joined(separator: ", ") + "}\n"
     }
 }

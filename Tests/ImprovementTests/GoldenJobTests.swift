@@ -81,6 +81,7 @@ struct GoldenJobTests {
         let rows = try await answers(of: "byte-tagger", to: ["Zoë to Köln 70", "  é Ida to Ulm 71\r\n", long])
         #expect(rows[0][["response"]] == .string(#"[[1, 4, "PER"], [9, 13, "LOC"]]"#))
         #expect(rows[1][["response"]] == .string(#"[[6, 8, "PER"], [13, 15, "LOC"]]"#))
+        #expect(rows[1][["response_entities"]]?.text == #"[{"text":"Ida","type":"PER"},{"text":"Ulm","type":"LOC"}]"#)
         guard case .string(let last)? = rows[2][["response"]] else { throw JobError("the long row has no response") }
         #expect(last.hasSuffix(#"[5201, 5202, "PER"], [5207, 5209, "LOC"]]"#))
     }

@@ -13,7 +13,8 @@ struct ApplyCommand: AsyncParsableCommand {
         discussion: """
             Each row is written as it was, with 'response' and 'confidence', the chance that the response is right, or for free text \
             its expected chrF. If it is interrupted, the same command continues. Written responses also get 'truncated', those of a \
-            fixed form 'malformed', and calculations their 'expression'. A model of numbers adds its own columns.
+            fixed form 'malformed', and calculations their 'expression'. Further columns give the words of entities, parsed lists, and the \
+            names of numbered labels. A model of numbers adds its own columns.
             """)
 
     @Argument(
@@ -22,7 +23,9 @@ struct ApplyCommand: AsyncParsableCommand {
     var name: String
     @Argument(help: "Rows as CSV, JSON lines, JSON, Parquet or a workbook.")
     var file: String
-    @Option(name: .customLong("output"), help: ArgumentHelp("A new file that ends in .jsonl, .csv or .tsv.", valueName: "file"))
+    @Option(
+        name: .customLong("output"),
+        help: ArgumentHelp("A new file that ends in .jsonl, .csv, .tsv, .xlsx or .parquet.", valueName: "file"))
     var path: String
     @Option(help: ArgumentHelp("The column of the prompt, if it differs from that of the training rows.", valueName: "column"))
     var promptField: String?

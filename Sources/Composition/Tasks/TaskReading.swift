@@ -115,6 +115,7 @@ package struct TaskReading: Sendable {
         options.taught = taught
         options.removesTemplate = removesTemplate
         options.learnsByVotes = learnsByVotes
+        options.readsLabelNames = !keepsHash
         guard let job = recognised else { return (kind, options) }
         let isSameKind = kind == nil || kind == job.kind
         // Rehearsed rows hold their references in the form of their own verifier.

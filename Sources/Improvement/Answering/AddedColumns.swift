@@ -13,12 +13,14 @@ struct AddedColumns {
     var marksMalformed = false
     /// The rule of the column `sure`; nil if there is no such column.
     var sure: SureRule?
+    /// The columns that restate the response, after all others; nil if there are none.
+    var details: ResponseDetails?
 
     /// The names, unless the file has such columns itself.
     var names: [String] { cells(of: nil).map { $0.name } }
 
     /// The cells of an answer; without one they are empty, and the row is not sure.
-    func cells(of answer: ModelAnswer?) -> [RowOutput.AddedCell] {
+    func cells(of answer: ModelAnswer?, to question: AskedConversation? = nil) -> [RowOutput.AddedCell] {
         let lacksValue = hasExpression && answer?.isMalformed == true
         var cells: [RowOutput.AddedCell] = [("response", lacksValue ? nil : answer?.response, false)]
         cells.append(("confidence", RowOutput.fourDecimals(answer?.confidence), true))
@@ -29,6 +31,6 @@ struct AddedColumns {
         }
         if marksMalformed { cells.append(("malformed", answer.map { String($0.isMalformed) }, true)) }
         if sure != nil { cells.append(("sure", String(answer?.isSure == true), true)) }
-        return cells
+        return cells + (details?.cells(of: answer?.isMalformed == true ? nil : answer?.response, to: question) ?? [])
     }
 }

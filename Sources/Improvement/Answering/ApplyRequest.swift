@@ -5,6 +5,7 @@ import LanguageModel
 import Reports
 public import RunStore
 import Systems
+import TableWriting
 import TaskLibrary
 public import Tensors
 import Texts
@@ -20,7 +21,7 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     public var run: String
     /// The path of the rows.
     public var file: String
-    /// The path of a new file; its extension chooses between JSON lines (`.jsonl`), CSV (`.csv`) and tab-separated values (`.tsv`).
+    /// The path of a new file; its extension chooses the format: `.jsonl`, `.csv`, `.tsv`, `.xlsx` or `.parquet`.
     public var output: String
     /// The prompt's column, or several with commas between them, if the file's differ from those that the model learned from.
     public var promptField: String?
@@ -107,14 +108,14 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
 
     /// The same for a model that needs no store, such as an export.
     public func run(environment: RunEnvironment = RunEnvironment()) async throws -> Summary {
-        let destination = try OutputPath.newFile(output, for: "--output"), separator = try Self.separator(of: output)
+        let destination = try OutputPath.newFile(output, for: "--output"), format = try OutputFormat(of: output)
         _ = try solver?.resolved()
         let source = try await AnswerSource(
             named: run, for: try modelOptions(), uses8BitEncoders: uses8BitEncoders, environment: environment)
         let resolved = try attempts.solver(besides: solver, for: source.run?.manifest, notify: environment.notify)?.resolved()
         for caveat in source.run?.caveats ?? [] { environment.notify("note: " + caveat) }
         let survey = try RowSurvey(
-            of: file, header: source.header, promptField: promptField, separator: separator, notify: environment.notify)
+            of: file, header: source.header, promptField: promptField, output: format, notify: environment.notify)
         try environment.checkKeys(for: source.languageModel.map { [$0.base] } ?? [])
         return try await ProgramHost.with(source.confinement, in: environment) { host in
             let answerer = try await Answerer(
@@ -124,7 +125,8 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
                 let name = source.run?.manifest.model ?? model.exactName
                 try host.paidAnswers?.open(at: try AnswerFile.url(of: [name], on: key + destination.path))
             }
-            var summary = try await write(survey, answeredBy: answerer, to: destination, key: key, notify: environment.notify)
+            var summary = try await write(
+                survey, answeredBy: answerer, of: source.card?.job, to: destination, key: key, notify: environment.notify)
             try host.paidAnswers?.remove()
             if source.languageModel == nil { summary.winner = answerer.name }
             summary.precision = answerer.precision
@@ -144,21 +146,27 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
     }
 
     /// Writes each row with its answer, after those of an interrupted call with the same key.
-    private func write(_ survey: RowSurvey, answeredBy answerer: Answerer, to destination: URL, key: String, notify: (String) -> Void)
-        async throws -> Summary
-    {
-        let columns = answerer.columns
+    private func write(
+        _ survey: RowSurvey, answeredBy answerer: Answerer, of job: Job.Header?, to destination: URL, key: String, notify: (String) -> Void
+    ) async throws -> Summary {
+        var columns = answerer.columns
+        columns.details = job.map { ResponseDetails(of: $0, parses: survey.output.hasLists) }
         let format = survey.format
         if let warning = columns.sure?.warning { notify(warning) }
         var names = columns.names.map(survey.freeName)
         for (usual, name) in zip(columns.names, names) where usual != name {
             notify("note: \(file) has a column '\(usual.shown)' already, so the new one is '\(name.shown)'")
         }
+        try survey.output.checkSize(rows: survey.rows, columns: survey.columns.count + names.count)
         let fullKey = addsProbabilities ? key + " probabilities" : key
         var partial = try PartialOutput(destination, key: fullKey, header: format.header(adding: names))
         var stream = try survey.stream()
+        // An output is finished by the rule of the release that began it.
+        if partial.state.mayHaveDetails == nil {
+            columns.details = nil
+            names = Array(names.prefix(columns.names.count))
+        }
         if partial.state.flaws == nil {
-            // An output is finished by the rule of the release that began it.
             names = Array(names.prefix(AddedColumns().names.count))
             stream.keepsEmptyRows = false
         } else if columns.marksMalformed && partial.state.mayMarkMalformed == nil {
@@ -173,12 +181,13 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
         var hasNotedFormula = survey.firstGuarded != nil
         while case let rows = try stream.next(Self.rowsAtOnce), !rows.isEmpty {
             try Task.checkCancellation()
-            let answers = try await answerer.model.answers(toPresent: try rows.map(survey.prompt), markedBy: columns.sure)
-            let lines = zip(rows, answers).map { row, answer -> String in
-                let cells: [RowOutput.AddedCell] = zip(names, columns.cells(of: answer)).map { ($0, $1.text, $1.isNumber) }
-                return format.line(row, adding: cells)
+            let questions = try rows.map(survey.prompt)
+            let answers = try await answerer.model.answers(toPresent: questions, markedBy: columns.sure)
+            let added = zip(answers, questions).map { answer, question -> [RowOutput.AddedCell] in
+                zip(names, columns.cells(of: answer, to: question)).map { ($0, $1.text, $1.isJSON) }
             }
-            if !hasNotedFormula, let first = answers.firstIndex(where: { survey.guards(columns.cells(of: $0)) }) {
+            let lines: [String] = zip(rows, added).map { format.line($0, adding: $1) }
+            if !hasNotedFormula, let first = added.firstIndex(where: survey.guards) {
                 notify(survey.formulaNote(row: rows[first].number))
                 hasNotedFormula = true
             }
@@ -189,7 +198,11 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
             try partial.append(lines, unanswered: answers.count - given.count, answers: given)
             work.reach(partial.state.rows - resumed)
         }
-        try partial.complete()
+        if case .table(let table) = survey.output {
+            try partial.complete(as: table, columns: survey.tableColumns(adding: names))
+        } else {
+            try partial.complete()
+        }
         let state = partial.state
         return Summary(
             runID: answerer.runID, improvement: answerer.improvement, output: output, rows: state.rows, resumed: resumed,
@@ -199,14 +212,4 @@ public struct ApplyRequest: Sendable, Hashable, Codable {
 
     /// Enough rows to fill the sampler's batch, and few enough that an interruption loses little.
     private static let rowsAtOnce = 128
-
-    /// The separator of a table; nil for JSON lines.
-    private static func separator(of path: String) throws(BadInput) -> Character? {
-        switch URL(fileURLWithPath: path).pathExtension.lowercased() {
-        case "csv": ","
-        case "tsv": "\t"
-        case "jsonl", "ndjson": nil
-        default: throw BadInput("--output: the name '\(path)' has no known extension; it must end in .jsonl, .csv or .tsv")
-        }
-    }
 }

@@ -3,6 +3,7 @@ import Composition
 import Foundation
 import Platform
 import RunStore
+import TableWriting
 import Texts
 
 /// An output file that grows beside its final path, with a state file from which an interrupted call continues.
@@ -18,6 +19,8 @@ struct PartialOutput {
         var flaws: Flaws? = Flaws()
         /// Nil in the state of a release that had no column `malformed`.
         var mayMarkMalformed: Bool? = true
+        /// Nil in the state of a release that had no columns of `ResponseDetails`.
+        var mayHaveDetails: Bool? = true
     }
 
     /// The numbers of answers that the user should check.
@@ -74,6 +77,18 @@ struct PartialOutput {
         try handle.close()
         try FileManager.default.moveItem(at: partial, to: destination)
         try SystemDisk().remove(stateFile)
+    }
+
+    /// Converts the output, which has aligned JSON lines, to a table at its final path.
+    func complete(as format: TableFormat, columns: [TableColumn]) throws {
+        try handle.close()
+        let staged = try StagedOutput(destination)
+        do { try format.write(try TableRows(jsonLines: partial, columns: columns), to: staged.url) } catch let error as TableError {
+            throw BadInput("--output: \(error); the answered rows are in '\(partial.path)', as JSON lines")
+        }
+        try StagedOutput.commit([staged])
+        try SystemDisk().remove(stateFile)
+        try SystemDisk().remove(partial)
     }
 
     private mutating func write(_ text: String) throws {

@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import TableWriting
 import TaskLibrary
 import Texts
 
@@ -10,6 +11,8 @@ struct RowSurvey {
     /// The first row whose own cells or column names get an apostrophe in the output.
     private(set) var firstGuarded: Int?
     private var isDelimited = false
+    /// Whether the file's cells are all read as texts, and those that look like numbers can be taken for numbers.
+    private var mayInferNumbers = false
     let contentHash: String
     private let path: String
     private let kind: JobKind
@@ -20,24 +23,25 @@ struct RowSurvey {
     private let headerNames: Set<String>
     /// The names in lower case of the columns that may hold lists of tokens.
     private let tokenColumns: Set<String>
-    /// The separator of the output; nil for JSON lines.
-    private let separator: Character?
+    let output: OutputFormat
     private var unit = RowUnit.line
 
     init(
-        of path: String, header: (columns: JobColumns, kind: JobKind), promptField: String?, separator: Character?,
+        of path: String, header: (columns: JobColumns, kind: JobKind), promptField: String?, output: OutputFormat,
         notify: (String) -> Void
     ) throws {
         var named = header.columns
         if let promptField { named.prompt = promptField.split(separator: ",").map { String($0).withoutOuterSpace } }
         self.path = path
-        self.separator = separator
+        self.output = output
         kind = header.kind
         layout = named
         headerNames = JobColumns.usualNames.union(named.prompt.map { $0.lowercased() })
         tokenColumns = named.joinsTokens == true ? Set(JobColumns.tokenNames + named.prompt.map { $0.lowercased() }) : []
         contentHash = try InputFile(path, kind: "file of rows").contentHash()
         var stream = try stream()
+        // Only tables have columns before a row is read. Between semicolons, `1.250` may be a thousand or more.
+        mayInferNumbers = !stream.columns.isEmpty && stream.separator != ";"
         var prompts = 0
         var lastRow = 0
         var lacking: [String] = []
@@ -58,6 +62,7 @@ struct RowSurvey {
                 align(with: header.columns, notify: notify)
             }
             lastRow = last.number
+            if case .table(let table) = output { try checkCells(of: filled, fit: table) }
             prompts += try filled.count { try prompt(of: $0) != nil }
             lacking.removeAll { column in filled.contains { JobColumns.value(of: column, in: $0.members) != nil } }
             if separator != nil, !stream.isDelimited, firstGuarded == nil { firstGuarded = filled.first(where: Self.hasFormula)?.number }
@@ -95,7 +100,18 @@ struct RowSurvey {
     }
 
     /// The format in which the rows are written again.
-    var format: RowOutput { separator.map { .csv(columns: columns, separator: $0, guardsInput: !isDelimited) } ?? .jsonLines }
+    var format: RowOutput {
+        switch output {
+        case .jsonLines: .jsonLines
+        case .delimited(let separator): .csv(columns: columns, separator: separator, guardsInput: !isDelimited)
+        case .table: .alignedJSONLines(columns: columns)
+        }
+    }
+
+    /// The file's columns and those with the added names, for a workbook or Parquet.
+    func tableColumns(adding names: [String]) -> [TableColumn] {
+        columns.map { TableColumn($0, infersNumbers: mayInferNumbers) } + names.map { TableColumn($0) }
+    }
 
     /// The rows from the beginning, with the empty ones.
     func stream() throws -> RowStream {
@@ -127,6 +143,18 @@ struct RowSurvey {
     /// A name for a new column that no column of the file has.
     func freeName(_ name: String) -> String {
         columns.contains { $0.lowercased() == name.lowercased() } ? freeName("model_" + name) : name
+    }
+
+    private var separator: Character? { if case .delimited(let separator) = output { separator } else { nil } }
+
+    /// Refuses a cell that is too long for the output.
+    private func checkCells(of rows: [StreamedRow], fit table: TableFormat) throws(BadInput) {
+        for row in rows {
+            for field in row.fields {
+                guard let objection = table.objection(toCell: field.json, in: field.name) else { continue }
+                throw BadInput("\(unit.place(row.number, in: path)): \(objection); \(OutputFormat.remedyOfLimits)")
+            }
+        }
     }
 
     /// Gives the columns the names and the order that the model knows, since a prompt of several columns spells their names.

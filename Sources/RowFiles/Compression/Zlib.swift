@@ -1,11 +1,11 @@
 import CSystemZlib
 
-/// Deflate decompression and CRC-32 by the system's zlib.
+/// Deflate compression, decompression and CRC-32 by the system's zlib.
 ///
 /// No other file calls that library.
-enum Zlib {
+package enum Zlib {
     /// The framing of compressed data.
-    enum Format {
+    package enum Format {
         /// One raw deflate stream (RFC 1951), as in a zip archive. Bytes after its end are ignored.
         case deflate
         /// One or more gzip members (RFC 1952), each checked against its CRC-32 and length. Zeros may follow the last.
@@ -57,13 +57,32 @@ enum Zlib {
         }
     }
 
+    /// Returns the compressed data, and the CRC-32 of the input; nil if zlib cannot be loaded, memory runs out, or the input has 4 GiB.
+    package static func deflated(_ input: [UInt8], as format: Format) -> (bytes: [UInt8], checksum: UInt32)? {
+        // Data that cannot be compressed grows by less than an eighth.
+        var output = [UInt8](repeating: 0, count: input.count + input.count / 8 + 128)
+        let size = unsafe input.withUnsafeBytes { input in
+            unsafe output.withUnsafeMutableBytes { output in
+                unsafe czl_deflate(format == .gzip, input.baseAddress, input.count, output.baseAddress, output.count)
+            }
+        }
+        guard size > 0 else { return nil }
+        return (Array(output[..<size]), unsafe input.withUnsafeBytes { unsafe czl_crc32($0.baseAddress, $0.count) })
+    }
+
     /// Returns the CRC-32 of some bytes.
     static func crc32(_ bytes: ArraySlice<UInt8>) throws(ReadingFault) -> UInt32 {
         try requireLibrary()
         return unsafe bytes.withUnsafeBytes { unsafe czl_crc32($0.baseAddress, $0.count) }
     }
 
+    /// The reason why zlib cannot be used on this machine, with the remedy; nil if it can.
+    package static var unavailability: String? {
+        guard let reason = unsafe czl_unusable() else { return nil }
+        return unsafe String(cString: reason)
+    }
+
     private static func requireLibrary() throws(ReadingFault) {
-        if let reason = unsafe czl_unusable() { throw .missingLibrary(unsafe String(cString: reason)) }
+        if let unavailability { throw .missingLibrary(unavailability) }
     }
 }

@@ -23,6 +23,11 @@ enum ParquetTable {
         return rows
     }
 
+    /// The value of a key in the file's metadata; nil if it has none.
+    static func metadata(_ key: String, in bytes: [UInt8]) throws(TableFault) -> String? {
+        try ParquetFooter(bytes, allowance: ReadingAllowance(0)).metadata(key)
+    }
+
     /// Passes the rows to `take` until that returns false; a file whose footer states too much is refused first.
     ///
     /// - Parameter fileSize: The size of the file, of which `bytes` may be the start and the footer.
@@ -53,6 +58,8 @@ private struct ParquetFooter {
     private let schema: ParquetSchema
     /// Positioned at the metadata of the next row group.
     private var reader: ThriftReader
+    /// Positioned at the list of keys and values; nil if the file has none.
+    private let keyValues: ThriftReader?
     /// How many groups are left.
     private var rest: Int
 
@@ -71,6 +78,7 @@ private struct ParquetFooter {
             _ = try file.take(file.rest - 8 - size)
             var reader = ThriftReader(try file.part(size))
             var (groups, count, elements) = (reader, 0, [ParquetSchemaElement]())
+            var keyValues: ThriftReader?
             try reader.fields { id, kind, reader throws(ReadingFault) in
                 switch id {
                 case 2:
@@ -83,13 +91,33 @@ private struct ParquetFooter {
                     groups = reader
                     count = try groups.structCount(kind)
                     try reader.skip(kind)
+                case 5 where kind == .list:
+                    keyValues = reader
+                    try reader.skip(kind)
                 default: try reader.skip(kind)
                 }
             }
             (self.reader, rest, schema) = (groups, count, try ParquetSchema(elements))
+            self.keyValues = keyValues
         } catch {
             throw TableFault(error)
         }
+    }
+
+    func metadata(_ key: String) throws(TableFault) -> String? {
+        guard var reader = keyValues else { return nil }
+        do throws(ReadingFault) {
+            for _ in 0..<(try reader.structCount(.list)) {
+                var texts: [Int: String] = [:]
+                try reader.fields { id, kind, reader throws(ReadingFault) in
+                    if kind == .binary { texts[id] = try reader.text(kind) } else { try reader.skip(kind) }
+                }
+                if texts[1] == key { return texts[2] }
+            }
+        } catch {
+            throw TableFault(error)
+        }
+        return nil
     }
 
     /// The number of rows and of uncompressed bytes that the remaining groups state.

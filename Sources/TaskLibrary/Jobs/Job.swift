@@ -24,6 +24,8 @@ package struct Job: Sendable, Hashable {
         }
         /// The only responses that are admitted; empty if any text is.
         package var labels: [String] = []
+        /// The names of labels or tags that are numbers from 0, as the file declares them; nil if it declares none.
+        var labelNames: [String]?
         /// The SQLite file that queries run on; nil if rows make their own, or the job has no queries.
         package var database: GivenFile?
 

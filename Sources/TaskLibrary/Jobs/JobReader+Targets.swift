@@ -21,6 +21,10 @@ extension JobReader {
     /// Records how tags mark the extent of entities, and reports the guess if they are numbers.
     mutating func recordTagSpelling(learned: TagSpelling?) {
         guard job.header.kind == .entities || job.header.codec?.kind == .entities else { return }
+        if let names = job.header.labelNames {
+            job.header.tagSpelling = learned ?? TagSpelling(numbersNamed: names)
+            return
+        }
         let answers: [String] = job.rows.compactMap(\.response)
         let step = answers.count / 5_000 + 1
         let tags: [[String]] = stride(from: 0, to: answers.count, by: step).compactMap { EntityAnswer(answers[$0])?.tags }

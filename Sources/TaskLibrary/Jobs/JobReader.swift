@@ -33,6 +33,8 @@ package struct JobReader {
         package var taught: TeacherAnswers?
         /// Whether the rows keep their columns, for a user's program.
         package var keepsColumns = false
+        /// Whether the names that a file declares for its labels become part of the job.
+        package var readsLabelNames = true
         /// Whether the rows become goals of a harness, and are split again then.
         var areGoals = false
 
@@ -203,6 +205,7 @@ package struct JobReader {
         let place = places(in: main.file)
         if !options.areGoals && options.verifier == nil {
             trimEntities(place: place)
+            recordLabelNames(declaredIn: file)
             recordTagSpelling(learned: learned?.tagSpelling)
             noteExtremeScores(place: place)
         }

@@ -70,6 +70,9 @@ package struct AnswerCodec: Sendable, Hashable, Codable {
         return AskedConversation(conversation.dialogueTurns).transcript
     }
 
+    /// The text of a conversation to which tags and offsets refer.
+    func markedText(in conversation: AskedConversation) -> String { layout.lastText(in: prompt(in: conversation)) }
+
     /// An encoder's input: one text, the two of a pair, or question and passage.
     ///
     /// All prompts give the same number of texts; a missing part is an empty text.

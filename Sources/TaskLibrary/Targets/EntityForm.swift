@@ -14,7 +14,7 @@ struct EntityForm: Sendable, Hashable, Codable {
     let names: [String]
     private let notation: EntityAnswer.Notation
     private let wrapper: String?
-    private let offsets: EntityOffsets
+    let offsets: EntityOffsets
     private let scheme: TagScheme?
     private let fields: [Field]
     /// True if answers list a text once however often it is mentioned, so that a head marks every mention.
@@ -66,6 +66,15 @@ struct EntityForm: Sendable, Hashable, Codable {
         switch notation {
         case .objects(_, let roles), .tuples(let roles): roles.contains(.start)
         case .tags, .fields: false
+        }
+    }
+
+    /// Whether answers state only the places of entities, by tags or offsets.
+    var omitsWords: Bool {
+        switch notation {
+        case .objects(_, let roles), .tuples(let roles): !roles.contains(.text)
+        case .tags: true
+        case .fields: false
         }
     }
 

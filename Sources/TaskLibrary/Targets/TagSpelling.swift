@@ -55,6 +55,14 @@ struct TagSpelling: Sendable, Hashable, Codable {
         (style, outside) = (fitting ?? .listed(tags: [:]), other)
     }
 
+    /// The spelling of tags that are numbers from 0 with these names, such as `O` and `B-PER`.
+    init(numbersNamed names: [String]) {
+        let spelling = TagSpelling([names], checksOrder: false)
+        let usual: [String] = names.map { spelling?.usual($0) ?? $0 }
+        style = .listed(tags: Dictionary(uniqueKeysWithValues: usual.enumerated().map { ("\($0)", $1) }))
+        outside = "O"
+    }
+
     /// Whether all tags are numbers, or names such as `LABEL_2`.
     static func areNumbers(_ rows: [[String]]) -> Bool {
         let tags = Set(rows.joined())

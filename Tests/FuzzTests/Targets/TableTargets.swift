@@ -4,7 +4,7 @@ import Texts
 
 @testable import RowFiles
 
-/// Tables of others in binary forms; this project writes none, so that the corpus is what other libraries wrote.
+/// Tables in binary formats; other libraries wrote the corpus.
 let tableTargets = [
     FuzzTarget(
         "parquet", words: ["PAR1", "element", "list", "key_value", "\u{15}\u{0}\u{15}", "\u{4}\u{0}\u{0}\u{0}"],
@@ -12,10 +12,11 @@ let tableTargets = [
         corpus: {
             try [
                 "types.older", "types.newer", "nested.newer", "old-lists", "texts.snappy", "texts.gzip", "texts.lz4", "texts.zstd",
-                "encodings.newer", "hub", "polars", "duckdb",
+                "encodings.newer", "hub", "polars", "duckdb", "named-labels",
             ].map { try fixture("\($0).parquet", as: "table.parquet") }
         },
         run: { input in
+            _ = DeclaredLabels(inFile: input.bytes)
             let rows = try ParquetTable.rows(of: input.bytes, atMost: 1 << 18)
             try require(rows.reduce(0) { $0 + $1.count } <= 1 << 18, "there are more bytes than were asked for")
             for row in rows.prefix(10) {

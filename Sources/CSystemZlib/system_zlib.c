@@ -1,4 +1,4 @@
-#include "zlib_inflating.h"
+#include "system_zlib.h"
 
 #include <dlfcn.h>
 #include <limits.h>
@@ -25,12 +25,16 @@ struct czl_stream {
 };
 
 enum { Z_NO_FLUSH = 0, Z_OK = 0, Z_STREAM_END = 1, Z_BUF_ERROR = -5, Z_VERSION_ERROR = -6, MAX_WBITS = 15, GZIP_WRAPPER = 16 };
+enum { Z_FINISH = 4, Z_DEFAULT_COMPRESSION = -1, Z_DEFLATED = 8, DEF_MEM_LEVEL = 8, Z_DEFAULT_STRATEGY = 0 };
 
 static struct {
     int (*init)(czl_stream *, int, const char *, int);
     int (*inflate)(czl_stream *, int);
     int (*reset)(czl_stream *);
     int (*end)(czl_stream *);
+    int (*deflate_init)(czl_stream *, int, int, int, int, int, const char *, int);
+    int (*deflate)(czl_stream *, int);
+    int (*deflate_end)(czl_stream *);
     unsigned long (*crc32)(unsigned long, const unsigned char *, unsigned);
 } zlib;
 static const char *unusable;
@@ -42,6 +46,8 @@ static bool find(void *library, const char *name, void *function) {
 }
 
 static int begin(czl_stream *stream, int window_bits) { return zlib.init(stream, window_bits, "1.2.0", (int)sizeof *stream); }
+
+static int window_bits_of(bool is_gzip) { return is_gzip ? MAX_WBITS + GZIP_WRAPPER : -MAX_WBITS; }
 
 // zlib counts bytes in `unsigned`.
 static unsigned clamped(size_t size) { return size < UINT_MAX ? (unsigned)size : UINT_MAX; }
@@ -56,7 +62,9 @@ static void load(void) {
 #endif
     void *library = dlopen(name, RTLD_NOW | RTLD_LOCAL);
     if (!library || !find(library, "inflateInit2_", &zlib.init) || !find(library, "inflate", &zlib.inflate) ||
-        !find(library, "inflateReset", &zlib.reset) || !find(library, "inflateEnd", &zlib.end) || !find(library, "crc32", &zlib.crc32)) {
+        !find(library, "inflateReset", &zlib.reset) || !find(library, "inflateEnd", &zlib.end) || !find(library, "crc32", &zlib.crc32) ||
+        !find(library, "deflateInit2_", &zlib.deflate_init) || !find(library, "deflate", &zlib.deflate) ||
+        !find(library, "deflateEnd", &zlib.deflate_end)) {
         unusable = missing;
         return;
     }
@@ -74,7 +82,7 @@ const char *czl_unusable(void) {
 
 czl_stream *czl_open(bool is_gzip) {
     czl_stream *stream = czl_unusable() ? NULL : calloc(1, sizeof *stream);
-    if (stream && begin(stream, is_gzip ? MAX_WBITS + GZIP_WRAPPER : -MAX_WBITS) != Z_OK) {
+    if (stream && begin(stream, window_bits_of(is_gzip)) != Z_OK) {
         free(stream);
         return NULL;
     }
@@ -100,6 +108,19 @@ czl_step czl_inflate(czl_stream *stream, const void *input, size_t input_size, v
 void czl_close(czl_stream *stream) {
     zlib.end(stream);
     free(stream);
+}
+
+size_t czl_deflate(bool is_gzip, const void *input, size_t input_size, void *output, size_t output_size) {
+    if (czl_unusable() || input_size > UINT_MAX) return 0;
+    czl_stream stream = {.next_in = input, .avail_in = (unsigned)input_size, .next_out = output, .avail_out = clamped(output_size)};
+    int status = zlib.deflate_init(
+        &stream, Z_DEFAULT_COMPRESSION, Z_DEFLATED, window_bits_of(is_gzip), DEF_MEM_LEVEL, Z_DEFAULT_STRATEGY, "1.2.0",
+        (int)sizeof stream);
+    if (status != Z_OK) return 0;
+    status = zlib.deflate(&stream, Z_FINISH);
+    size_t written = stream.total_out;
+    zlib.deflate_end(&stream);
+    return status == Z_STREAM_END ? written : 0;
 }
 
 uint32_t czl_crc32(const void *bytes, size_t size) {

@@ -1,4 +1,4 @@
-// Decompresses deflate and gzip with the system's zlib, which is loaded on first use, so that a program starts without it.
+// Compresses and decompresses deflate and gzip with the system's zlib, which is loaded on first use, so that a program starts without it.
 #pragma once
 #include <stdbool.h>
 #include <stddef.h>
@@ -32,6 +32,9 @@ czl_step czl_inflate(czl_stream *stream, const void *input, size_t input_size, v
 
 // Frees a stream.
 void czl_close(czl_stream *stream);
+
+// Compresses all input, and returns the size of the result; 0 if zlib cannot be used, memory ran out or the output is too small.
+size_t czl_deflate(bool is_gzip, const void *input, size_t input_size, void *output, size_t output_size);
 
 // The CRC-32 of some bytes. Call it only if `czl_unusable` returns null.
 uint32_t czl_crc32(const void *bytes, size_t size);
