@@ -92,6 +92,7 @@ let package = Package(
         .target(
             name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "Texts"], swiftSettings: optimised),
         .target(name: "Documents", dependencies: ["Autodidact", "RowFiles", "Texts", yams], swiftSettings: optimised),
+        .target(name: "TableWriting", dependencies: ["RowFiles", "Texts"], swiftSettings: optimised),
         .target(name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Simulations", dependencies: ["Randomness"], swiftSettings: optimised),
         .target(name: "Systems", dependencies: ["Autodidact", "Randomness", "Simulations", "TaskLibrary", "Texts"], swiftSettings: quick),
@@ -149,7 +150,7 @@ let package = Package(
             name: "Improvement",
             dependencies: [
                 "Autodidact", "AutodidactRuntime", "Backends", "Composition", "LanguageModel", "Observability", "Platform", "Predictors",
-                "Queries", "Randomness", "Remote", "Reports", "RunStore", "Systems", "TaskLibrary", "Tensors", "Texts",
+                "Queries", "Randomness", "Remote", "Reports", "RunStore", "Systems", "TableWriting", "TaskLibrary", "Tensors", "Texts",
             ],
             swiftSettings: quick
         ),
@@ -232,6 +233,7 @@ let package = Package(
             name: "AnswersTests", dependencies: ["Answers", "Randomness", bigInt], exclude: ["Mathematics/Pairs"], swiftSettings: quick
         ),
         .testTarget(name: "DocumentsTests", dependencies: ["Documents", "RowFiles", "Texts"], swiftSettings: quick),
+        .testTarget(name: "TableWritingTests", dependencies: ["TableWriting", "RowFiles", "Texts"], swiftSettings: quick),
         .testTarget(
             name: "TaskLibraryTests",
             dependencies: ["TaskLibrary", "Answers", "RowFiles", "Autodidact", "Randomness", "TestSupport", "Texts"],
