@@ -25,6 +25,8 @@ struct RowSurvey {
     private let tokenColumns: Set<String>
     let output: OutputFormat
     private var unit = RowUnit.line
+    /// The rows of a document that is not a table as it stands.
+    private let document: DocumentRows?
 
     init(
         of path: String, header: (columns: JobColumns, kind: JobKind), promptField: String?, output: OutputFormat,
@@ -39,6 +41,8 @@ struct RowSurvey {
         headerNames = JobColumns.usualNames.union(named.prompt.map { $0.lowercased() })
         tokenColumns = named.joinsTokens == true ? Set(JobColumns.tokenNames + named.prompt.map { $0.lowercased() }) : []
         contentHash = try InputFile(path, kind: "file of rows").contentHash()
+        document = try DocumentRows(at: path, promptOf: named)
+        for note in document?.notes ?? [] { notify("note: " + note) }
         var stream = try stream()
         // Only tables have columns before a row is read. Between semicolons, `1.250` may be a thousand or more.
         mayInferNumbers = !stream.columns.isEmpty && stream.separator != ";"
@@ -115,7 +119,7 @@ struct RowSurvey {
 
     /// The rows from the beginning, with the empty ones.
     func stream() throws -> RowStream {
-        var stream = try RowStream(path: path, promptColumns: headerNames, tokenColumns: tokenColumns)
+        var stream = try document?.stream() ?? RowStream(path: path, promptColumns: headerNames, tokenColumns: tokenColumns)
         stream.keepsEmptyRows = true
         stream.keepsMarks = layout.keepsText == true
         return stream
