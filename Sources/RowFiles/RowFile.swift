@@ -26,6 +26,8 @@ public struct RowFile: Sendable {
     package let layout: RowLayout
     /// The names that the columns of a table without a header were given; nil for any other file.
     package let inferredNames: [String]?
+    /// The header of a workbook or of delimited text, as it is written; nil for any other file.
+    private let header: [String]?
 
     /// One of the rows.
     package struct Row: Sendable {
@@ -70,12 +72,14 @@ public struct RowFile: Sendable {
         var (all, layout, numbers) = ([Row](), RowLayout.other, NumberStyle())
         var guess: EncodingGuess?
         var inferred: [String]?
+        var written: [String]?
         var (unit, faults) = (RowUnit.line, [(line: Int, fault: TaskFileFault)]())
         if ParquetTable.hasMagic(bytes) {
             (all, unit) = (try Self.parquetRows(of: bytes), .row)
         } else if let sheet = try SheetRows.read(bytes, names: columns) {
             all = sheet.records.enumerated().map { Row(number: $1.number, place: $0 + 1, json: sheet.json(of: $1.cells)) }
             unit = .row
+            written = sheet.written
         } else if let other = ForeignFile(bytes) {
             throw RowFileFault(.foreign(other))
         } else {
@@ -98,12 +102,14 @@ public struct RowFile: Sendable {
                 }
                 (faults, layout, numbers) = (table.faults, .delimited(table.separator), table.numbers)
                 inferred = table.inferredNames
+                written = table.columns
             }
         }
         if all.isEmpty && faults.isEmpty { throw RowFileFault(.noRows) }
         (self.unit, self.faults, self.layout) = (unit, faults, isPacked ? .other : layout)
         (self.numbers, encodingGuess) = (numbers, guess)
         inferredNames = inferred
+        header = written
         var (known, rows, repetitions) = ([ArraySlice<UInt8>: Int](), [Row](), [(line: Int, earlier: Int)]())
         for row in all {
             if let earlier = known[row.json] {
@@ -128,6 +134,14 @@ public struct RowFile: Sendable {
         encodingGuess = file.encodingGuess
         layout = .other
         inferredNames = nil
+        header = nil
+    }
+
+    /// The names of the columns in the order and the spelling of the file, which the rows of a table do not keep.
+    package var writtenColumns: [String] {
+        if let header { return header.filter { !$0.isEmpty } }
+        let members = rows.prefix(20).flatMap { JSONNode.parts(of: String(decoding: $0.json, as: UTF8.self)) ?? [] }
+        return members.compactMap(\.name).uniqued()
     }
 
     /// The content of a file that gzip has compressed; any other file as it is.

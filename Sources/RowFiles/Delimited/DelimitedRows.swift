@@ -13,6 +13,8 @@ struct DelimitedRows {
     let separator: UInt8
     /// The names that the columns of a table without a header were given; nil if it has one.
     let inferredNames: [String]?
+    /// The names of the columns as they are written.
+    let columns: [String]
 
     /// How numbers are written.
     private(set) var numbers = NumberStyle()
@@ -27,6 +29,7 @@ struct DelimitedRows {
         var (ahead, isQuiz) = (reader, header.mayBeQuiz)
         while isQuiz, let record = ahead.nextRecord(between: separator) { isQuiz = header.fitsQuiz(record.cells) }
         try header.settle(isQuiz: isQuiz, columns: names)
+        columns = header.columns
         var records: [(line: Int, cells: [String])] = isQuiz ? [(header.line, header.written)] : []
         var marks: [Int: CellMarks] = [:]
         while let record = reader.nextRecord(between: separator) {

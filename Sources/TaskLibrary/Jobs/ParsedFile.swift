@@ -51,7 +51,7 @@ struct ParsedFile {
             notes.append("a random \(taken.count) of the \(file.rows.count) rows of \(file.name) are read; a longer --time reads more")
         }
         guard isLog else {
-            columns = try file.writtenColumns(in: content.bytes, names: known)
+            columns = file.writtenColumns
             return
         }
         let log: CallLog
