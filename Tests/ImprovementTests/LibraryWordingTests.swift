@@ -37,6 +37,11 @@ struct LibraryWordingTests {
             ("r.jsonl lacks rows of data/s.jsonl:4 and of your.jsonl", "rows lacks rows of data/s.jsonl:4 and of your.jsonl"),
             ("give it at least --time 4m, or add --by predictor.", #"give it at least `time="4m"`, or add `by="predictor"`."#),
             ("such as: --prompt-field a,b --answer-field 'Star rating'", #"such as: `prompt=["a", "b"]` `answer="Star rating"`"#),
+            (#"add: --prompt-field in/out,rate% --answer-field 'it'\''s'"#, #"add: `prompt=["in/out", "rate%"]` `answer="it's"`"#),
+            (
+                "the answer could be in column 'a b' (ls --time, 'tis); name it, such as: --answer-field 'a b'",
+                #"the answer could be in column 'a b' (ls --time, 'tis); name it, such as: `answer="a b"`"#
+            ),
             ("--kind would have no effect; add --unsafe-exec to run it", "`kind` would have no effect; add `unsafe_exec` to run it"),
             ("the label '--time' needs --teacher or --from", "the label '--time' needs --teacher (only on the command line) or `start`"),
             ("--by predictor needs labels; --kind names them", #"`by="predictor"` needs labels; `kind` names them"#),
@@ -65,7 +70,7 @@ struct LibraryWordingTests {
         let strangers = Self.rows { #"{"messages": [{"role": "alien", "content": "\#($0)"}]}"# }
         let found: [(error: ModelError, part: String, argument: String)] = [
             (try await error([]), "each must have a prompt", "rows"),
-            (try await error(unclear), "or give a list of several, such as: `answer=", "answer"),
+            (try await error(unclear), #"the likeliest first; name it, such as: `answer="c"`"#, "answer"),
             (try await error(marked), "write pairs with 'chosen' and 'rejected'", "rows"),
             (try await error(strangers), "rows[0]: field 'messages'", "rows"),
             (try await error(tickets, test: Self.rows { #"{"q": "\#($0)", "label": "x0"}"# }), "these rows the same columns", "test"),

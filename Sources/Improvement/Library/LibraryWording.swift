@@ -141,8 +141,8 @@ struct LibraryWording: Sendable {
     }
 
     private func replaceFlags(in message: inout Message) {
-        // Quoted text is the user's own, or a command for the terminal, and stays as it is.
-        let quoteOrFlag = /(?:^|[^\w])'[^']*'|--([a-z][a-z-]*)/.wordBoundaryKind(.simple)
+        // Quoted text is the user's own, or a command for the terminal, and stays as it is; so do the example values of columns.
+        let quoteOrFlag = /could be in column .*; name it|(?:^|[^\w])'[^']*'|--([a-z][a-z-]*)/.wordBoundaryKind(.simple)
         var rest = message.text[...]
         var text = ""
         var followsAssignment = false
@@ -171,8 +171,9 @@ struct LibraryWording: Sendable {
             rest = rest[setting.range.upperBound...]
             return "\(name)={\"\(setting.1)\": \"\(setting.2)\"}"
         }
-        guard let value = rest.prefixMatch(of: /\ (?:'([^']*)'|([\w.\-]*\w(?:,[\w.\-]+)*))/) else { return nil }
-        let word = String(value.1 ?? value.2 ?? "")
+        let shellWord = /\ (?:'((?:'\\''|[^'])*)'|([\w.\-\/:@%+=]*[\w%+](?:,[\w.\-\/:@%+=]+)*))/
+        guard let value = rest.prefixMatch(of: shellWord) else { return nil }
+        let word = String(value.1 ?? value.2 ?? "").replacing(#"'\''"#, with: "'")
         let code: String
         if flag == "time", let seconds = ImprovementRequest.seconds(in: word) {
             code = language == .python ? "time=\"\(word)\"" : "seconds: \(String(format: "%.0f", seconds.rounded(.up)))"
