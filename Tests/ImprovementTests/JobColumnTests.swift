@@ -146,6 +146,13 @@ struct JobColumnTests {
         #expect(wider.after.accuracy.value > plain.after.accuracy.value)
     }
 
+    @Test("of choices get a warning if every answer is the same", arguments: ["0", "¶"])
+    func equalChoices(label: String) async throws {
+        let lines = Self.lines("", #"{"question":"Which is §?","choices":["a§","b§"],"label":\#(label)}"#)
+        let introduction = try await scratch.job("rows.jsonl", lines).introduction
+        #expect(introduction.contains { $0.hasPrefix("warning: every answer is choice A") } == (label == "0"))
+    }
+
     @Test("of chats that cannot be read are refused with the cause")
     func unknownRole() async {
         let lines = Self.lines("", #"{"messages":[{"role":"user","content":"m§"},{"role":"oracle","content":"k¶"}]}"#)

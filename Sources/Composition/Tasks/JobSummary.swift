@@ -46,6 +46,11 @@ extension PreparedJob {
             let line = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(separator: "\\n")
             lines.append("  \(name)  " + line.replacing("\t", with: "\\t").shown)
         }
+        if job.header.kind == .choices, case let letters = Set(job.rows.compactMap(\.reference)), letters.count == 1 {
+            lines.append(
+                "warning: every answer is choice \(letters.joined().shown), so a model that always names it is always right; "
+                    + "shuffle the choices")
+        }
         let columns = job.header.columns
         if let decisive = columns.decisive {
             let all = ((columns.prompt.isEmpty ? columns.impliedPrompt ?? [] : columns.prompt) + [decisive]).map(columns.spelling)

@@ -195,7 +195,7 @@ package struct PreparedJob: Sendable {
 
     /// Adds notes on the given answers that would not come back from a predictor.
     package mutating func noteRoundTrip(host: ProgramHost) async throws {
-        guard job.header.verifier == nil, job.header.harness == nil, job.header.codec != nil || job.header.kind == .choices else { return }
+        guard job.header.verifier == nil, job.header.harness == nil, job.header.codec != nil else { return }
         let found = try await RoundTrip(of: try JobTask(job, programs: host)).notes(place: files.place(of:))
         notes += found
     }

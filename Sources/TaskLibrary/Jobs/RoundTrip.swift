@@ -61,10 +61,6 @@ package struct RoundTrip: Sendable {
                 "offsets begin inside a word in \(counted(misplaced.count, "row")), such as at '\(first.text.shown)' "
                     + "(\(place(first.row))); check that they count the characters of the row's text")
         }
-        let letters = Set(job.rows.compactMap(\.reference))
-        if job.header.kind == .choices, letters.count == 1, let only = letters.first {
-            notes.append("every answer is choice \(only.shown), so a model that always names it is always right; shuffle the choices")
-        }
         return notes
     }
 }
