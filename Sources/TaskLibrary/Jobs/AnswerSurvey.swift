@@ -68,7 +68,7 @@ struct AnswerSurvey {
         if needsPassageVerifier { return .passages }
         if listsAlternatives { return isFreeText && !quotesPassages ? .text : .shortAnswers }
         if column == JobFields.referencesName && isFreeText { return .text }
-        if areJSON { return listsLabels ? .labelSets : .objects }
+        if areJSON { return listsLabels || flagsCategories ? .labelSets : .objects }
         if share({ AnswerNotation.markedResult(in: $0) != nil }) > 0.5 {
             if share({ AnswerNotation.markedResult(in: $0).flatMap { AnswerRule.number.reference($0) } != nil }) >= 0.9 { return .numbers }
             // In Markdown the mark begins a heading, which more lines follow.
@@ -269,6 +269,15 @@ struct AnswerSurvey {
         let lists: [[JSONNode]] = sample.map { $0.value.elements ?? [$0.value] }
         let items: [[String]] = lists.map { list in list.map { LabelVerifier.key($0.anything) } }
         return !items.joined().contains(where: AnswerNotation.isJSON) && areSets(items)
+    }
+
+    /// Whether the answers are spaCy's `cats`: objects with a flag for each label.
+    private var flagsCategories: Bool {
+        column == "cats"
+            && sample.allSatisfy { answer in
+                guard case .object(let members) = answer.value.spelled else { return false }
+                return members.values.allSatisfy { Flag($0) != nil }
+            }
     }
 
     /// Whether cells hold several labels with a separator between them.

@@ -70,6 +70,8 @@ package struct JobColumns: Sendable, Hashable, Codable {
             "expected_output",
             "gold", "result", "fields", "json", "entities", "slots", "labels", "tags",
         ]
+    /// The values of Prodigy's `answer`, which says whether an annotator has accepted a row's annotations.
+    static let verdicts: Set = ["accept", "reject", "ignore"]
     static let solutionNames = ["solution", "rationale", "explanation", "reasoning", "worked_solution"]
     /// Names of a column whose value is computed from the prompt, and gives the answer.
     static let equationNames = ["equation", "expression", "formula", "calculation"]

@@ -107,7 +107,7 @@ package struct JobReader {
             try readPreferences(file, test: test ?? foundTests.first)
             return
         }
-        var sources = withoutBadReplies(main, fields: fields)
+        var sources = approvedRows(of: main, fields: fields)
         let taught = options.taught?.fill(&sources) ?? [:]
         let all = sources.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
@@ -152,7 +152,7 @@ package struct JobReader {
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
             let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds, calls: calls)
-            let offered = withoutBadReplies(parsed, fields: fields)
+            let offered = approvedRows(of: parsed, fields: fields)
             let own = try await read(offered, of: parsed, by: reader).rows
             if test != nil, own.allSatisfy({ $0.reference == nil }) { try checkAnswerColumn(of: parsed, trainedOn: file.name) }
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
@@ -200,7 +200,7 @@ package struct JobReader {
         rows = limited(rows, in: file.name)
         let splits = split(main.file.repeating(rows), test: tested, marks: marks)
         contradictions = splits.contradictions
-        note(splits, of: main.file, isTrained: isTrained)
+        note(splits, of: main.file, table: table, isTrained: isTrained)
         dropCorrectedLabels()
         let fewest = JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured)
         try checkSize(file: file.name, test: testName, fewest: fewest, sources: all)
@@ -232,13 +232,18 @@ package struct JobReader {
     }
 
     /// Reports the rows that splitting merged or left out, and the labels that it could not test.
-    private mutating func note(_ splits: JobSplits, of file: RowFile, isTrained: Bool) {
+    private mutating func note(_ splits: JobSplits, of file: RowFile, table: ColumnTable, isTrained: Bool) {
         let own = splits.contradictions.filter { $0.row.file == nil }
         if let (row, other) = own.first {
+            let prompt = job.header.columns.prompt.map(JobColumns.key)
+            let inputs = TableProfile(table).columns.filter { prompt.contains($0.name.key) }
+            // Two rows of a table may have equal values and different outcomes, and both be right.
+            let isTable = InputChoice.isTable(inputs, hasAnswer: false)
+            let remedy = isTable ? "; to keep all rows, add a column that tells them apart" : ", so delete the wrong ones"
             notes.append(
                 "\(file.name) gives different answers to the same prompt \(counted(own.count, "time")) "
                     + "(\(file.unit.place(row.line, in: file.name)) and \(other.line)); if prompts are exactly equal, the last row counts, "
-                    + "or a majority of at least \(JobSplits.fewestToOutvote), so delete the wrong ones")
+                    + "or a majority of at least \(JobSplits.fewestToOutvote)\(remedy)")
         }
         let repetitions = splits.repetitions
         if repetitions > 0 {
@@ -262,9 +267,29 @@ package struct JobReader {
         }
     }
 
-    /// The rows of a file; of chats whose replies are marked as good or bad, the good ones without their mark.
-    private mutating func withoutBadReplies(_ parsed: ParsedFile, fields: RowFields) -> [SourceRow] {
+    /// The rows of a file without those whose answer is marked as wrong.
+    private mutating func approvedRows(of parsed: ParsedFile, fields: RowFields) -> [SourceRow] {
         let named = fields.answer ?? options.learned?.columns.answer
+        return acceptedSpans(of: parsed, answer: named) ?? withoutBadReplies(parsed, answer: named)
+    }
+
+    /// The rows whose spans an annotator has accepted; nil unless spans are the answers and have Prodigy's verdicts beside them.
+    private mutating func acceptedSpans(of parsed: ParsedFile, answer named: String?) -> [SourceRow]? {
+        func verdict(of row: SourceRow) -> String { row.fields.members["answer"]?.anything ?? "" }
+        guard JobColumns.key(named ?? "spans") == "spans", parsed.rows.allSatisfy({ JobColumns.verdicts.contains(verdict(of: $0)) })
+        else { return nil }
+        let accepted = parsed.rows.filter { verdict(of: $0) == "accept" }
+        guard accepted.contains(where: { $0.fields.members["spans"]?.elements?.isEmpty == false }) else { return nil }
+        if accepted.count < parsed.rows.count {
+            notes.append(
+                "\(parsed.file.name): \(counted(parsed.rows.count - accepted.count, "row")) left out whose spans the annotator has "
+                    + "rejected or ignored; to learn that verdict, add --answer-field answer")
+        }
+        return accepted
+    }
+
+    /// The rows of a file; of chats whose replies are marked as good or bad, the good ones without their mark.
+    private mutating func withoutBadReplies(_ parsed: ParsedFile, answer named: String?) -> [SourceRow] {
         guard named == nil, !parsed.rows.isEmpty, parsed.rows.allSatisfy({ $0.fields.isGoodReply != nil }) else { return parsed.rows }
         let good = parsed.rows.filter { $0.fields.isGoodReply == true }
         notes.append(

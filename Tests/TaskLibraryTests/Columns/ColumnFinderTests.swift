@@ -95,6 +95,39 @@ struct ColumnFinderTests {
         #expect(reader.job.header.codec?.kind == .entities)
     }
 
+    @Test("have no spans that the annotator has rejected or ignored", arguments: [nil, "spans"])
+    func rejectedSpans(answer: String?) async throws {
+        let table = SampleTable("") { row in
+            let verdict = row % 9 == 0 ? "reject" : row % 9 == 1 ? "ignore" : "accept"
+            return ##"{"text":"#t","spans":[{"start":4,"end":8,"token_start":1,"label":"#c"}],"answer":"\##(verdict)"}"##
+        }
+        let reader = try await table.read(answer: answer)
+        #expect(roles(reader) == "text > spans")
+        #expect(reader.job.rows.count == 70 && reader.job.rows.allSatisfy { ($0.line - 1) % 9 > 1 })
+        #expect(reader.notes.contains { $0.hasPrefix("rows: 20 rows left out whose spans") })
+        #expect(try await table.read(answer: "answer").job.rows.count == 90)
+    }
+
+    @Test(
+        "take spaCy's categories for sets of labels, unless they are no flags",
+        arguments: [("#2.0", .labelSets), ("0.#n", .objects)] as [(String, JobKind)])
+    func categories(value: String, kind: JobKind) async throws {
+        let reader = try await SampleTable("", ##"{"text":"#t","cats":{"bulb":\##(value),"wiring":1.0}}"##).read()
+        #expect(roles(reader) == "text > cats")
+        #expect(reader.job.header.kind == kind)
+        #expect(kind != .labelSets || reader.job.header.codec?.kind == .labelSet)
+    }
+
+    @Test("of a table may be equal in rows with different answers, none of which is called wrong")
+    func equalValues() async throws {
+        func note(_ header: String, _ inputs: String) async throws -> String? {
+            let table = SampleTable(header) { SampleTable.filled(inputs, row: $0 % 81) + ",k#2" }
+            return try await table.read().notes.first { $0.contains("different answers") }
+        }
+        #expect(try await note("Deck,Fare,Group,label", "#c,#n.5,g#5")?.hasSuffix("add a column that tells them apart") == true)
+        #expect(try await note("text,label", "#t")?.hasSuffix("so delete the wrong ones") == true)
+    }
+
     @Test("name a second column that could be the answer")
     func rival() async throws {
         let reader = try await SampleTable("text,category,Star Rating", "#t,#c,#5").read()

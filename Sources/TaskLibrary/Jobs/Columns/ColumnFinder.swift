@@ -218,8 +218,7 @@ struct ColumnFinder {
 
     /// The usual names of answers, without those that only describe a row beside another.
     private func withoutDescriptions(_ usual: [String], isStated: Bool) -> [String] {
-        // Prodigy's `answer` says whether an annotator accepted the row's spans.
-        let isReview = profiles["answer"].map { Set($0.counts.keys).isSubset(of: ["accept", "reject", "ignore"]) } ?? false
+        let isReview = profiles["answer"].map { Set($0.counts.keys).isSubset(of: JobColumns.verdicts) } ?? false
         let hasAnnotations = profiles["answer"]?.content == .constant || profiles.columns.contains { $0.content == .spans }
         var found = usual.filter { $0 != "answer" || !isReview || !hasAnnotations }
         // Data sets of the hub often have a label's number beside its name.
