@@ -37,6 +37,8 @@ class Reading:
     prompt: str = ""
     answer: str = ""
     has_warning: bool = False
+    # The names that the program quotes, with those of the columns that it leaves out.
+    columns: tuple[str, ...] = ()
 
     @property
     def advice(self) -> tuple[str, ...]:
@@ -72,11 +74,18 @@ def check(program: str, path: Path, options: tuple[str, ...]) -> Reading:
     # The exit code is that of `run`, which refuses some files that `improve` takes.
     summary = SUMMARY.search(findings.get("job", ""))
     if not summary:
-        return Reading(" ".join((findings.get("job") or ended.stderr).replace(str(path), path.name).split()))
+        # The notes before an error may print options too.
+        refusal = findings.get("job") or ended.stderr[ended.stderr.find("error: ") :]
+        return Reading(" ".join(refusal.replace(str(path), path.name).split()), columns=quoted_names(refusal + ended.stderr))
     lines = findings["preview"]["example"]
     example = {found[1]: found[2] for line in lines if (found := re.fullmatch(r"  (prompt|answer) +(.*)", line))}
     has_warning = any(line.startswith("warning:") for line in lines + ended.stderr.splitlines())
-    return Reading(summary[1], True, example.get("prompt", ""), example.get("answer", ""), has_warning)
+    return Reading(summary[1], True, example.get("prompt", ""), example.get("answer", ""), has_warning, quoted_names(findings["job"]))
+
+
+def quoted_names(text: str) -> tuple[str, ...]:
+    """The names between quotes in a message; the apostrophe in an example value begins none."""
+    return tuple(dict.fromkeys(re.findall(r"(?<!\w)'([^'\n]+)'(?!\w)", text)))
 
 
 def answer_fields(file: PublicFile, first: Reading) -> list[str]:
@@ -84,7 +93,7 @@ def answer_fields(file: PublicFile, first: Reading) -> list[str]:
 
     The program names the columns of a nested file and of one without a header, so these names are taken from its first message.
     """
-    shown = list(dict.fromkeys(re.findall(r"'([^']+)'", first.message)))
+    shown = list(first.columns)
     if not file.answers.choices:
         return shown
     needed = [[name for name in choice if not name.endswith("?")] for choice in file.answers.choices]
