@@ -95,6 +95,16 @@ struct ColumnFinderTests {
         #expect(reader.job.header.codec?.kind == .entities)
     }
 
+    @Test("have a chatbot's intents as the answers, and not the entities beside them", arguments: ["intent", "label"])
+    func intents(column: String) async throws {
+        let table = SampleTable("") { row in
+            let spans = row % 4 == 0 ? "" : #"{"start":4,"end":8,"label":"thing","text":"lamp"}"#
+            return ##"{"text":"#t","spans":[\##(spans)],"\##(column)":"#c"}"##
+        }
+        #expect(roles(try await table.read()) == "text > \(column)")
+        #expect(roles(try await table.read(answer: "spans")) == "text > spans")
+    }
+
     @Test("have no spans that the annotator has rejected or ignored", arguments: [nil, "spans"])
     func rejectedSpans(answer: String?) async throws {
         let table = SampleTable("") { row in

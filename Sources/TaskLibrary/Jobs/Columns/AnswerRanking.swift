@@ -140,6 +140,10 @@ struct AnswerRanking {
         }
         var candidate = Candidate(columns: [profile], evidence: named + evidence(ofContent: profile), nameEvidence: named)
         if profile.isMostlyEmpty { candidate.evidence -= Self.closed }
+        // A chatbot's examples have their entities only beside their intents.
+        if profile.content == .spans, pool.contains(where: { $0.content == .category && ["intent", "label"].contains($0.name.key) }) {
+            candidate.evidence -= Self.telling
+        }
         guard let main else { return candidate }
         if profile.column == main.column {
             // Of two texts, either may be written from the other.

@@ -40,7 +40,7 @@ struct ColumnProfile {
     /// Whether the values, or the items of lists, come from a fixed set.
     private(set) var repeats: Bool
     private let holdsQuestions: Bool
-    /// The first value as it is written.
+    /// The first value as it is written; an empty list only if all are.
     private let first: String
 
     private static let mostCounted = 4_000
@@ -59,7 +59,7 @@ struct ColumnProfile {
         count = values.count
         filledShare = Double(values.count) / Double(max(1, rows.count))
         counts = counted.tally
-        first = texts.first ?? ""
+        first = texts.first(where: { $0 != "[]" }) ?? texts.first ?? ""
         length = Self.mean(texts.map(\.utf8.count))
         words = Self.mean(texts.map(AnswerSurvey.words))
         isNumeric = texts.share { Self.number(in: $0) != nil } >= 0.9
