@@ -1,6 +1,8 @@
 import Autodidact
 import Composition
 import Foundation
+import Reports
+import RunStore
 import TaskLibrary
 import Testing
 
@@ -34,6 +36,7 @@ struct JobColumnTests {
             ["", #"{"text":"Q: m§\r\nA: k¶"}"#, "Q: m7", "k1"],
             ["", #"{"text":"m§\n\n### Response:\nk¶</s>"}"#, "m7", "k1"],
             ["text,batch,gold_label", "m§,b§,k¶", "m7", "k1"],
+            ["shelf,brief,talk", "a,kind ¶,a long talk on lamp §", "a long talk on lamp 7", "kind 1"],
             [
                 "body,question,answer", "A shelf holds § old lamps.,A shelf holds § old lamps. Odd?,k¶", "A shelf holds 7 old lamps. Odd?",
                 "k1",
@@ -95,8 +98,11 @@ struct JobColumnTests {
     @Test(
         "that are unclear get one refusal, whose options are all that the file needs",
         arguments: [
-            ["shelf,brief,talk", "a,kind ¶,a long talk on lamp §", "a long talk on lamp 7", "kind 1"],
-            ["text,comment,label,category", "m§,n§,k¶,c§", "text: m7\ncomment: n7", "k1"],
+            [
+                "aside,brief,talk", "we shall ask number § again,kind ¶,a long and calm talk on lamp § in the hall",
+                "aside: we shall ask number 7 again\ntalk: a long and calm talk on lamp 7 in the hall", "kind 1",
+            ],
+            ["text,comment,label,output", "m§,n§,k¶,c§", "text: m7\ncomment: n7", "k1"],
             ["text,buyer,Room Name", "m§,b,room ¶", "m7", "room 1"],
             ["", "lamp § is on\tLampe § ist an", "lamp 7 is on", "Lampe 7 ist an"],
         ] as [[String]])
@@ -114,6 +120,37 @@ struct JobColumnTests {
         let message = await refusal { _ = try await scratch.job("rows.csv", lines) }
         #expect(message.hasSuffix("--prompt-field 'text,Price in euros'"))
         #expect(try await job(lines, following: message).rows.count == 60)
+    }
+
+    @Test("of categories beside a text are advised only if they help, by the result too, and the advice gains")
+    func features() async throws {
+        func lines(floor: (Int) -> Int) -> [String] {
+            let rows = (0..<300).map { row in
+                "lamp \(row * 7_919 % 1_009) is broken,\(["cellar", "attic"][floor(row)]),k\(row % 10 == 0 ? 2 : row % 2)"
+            }
+            return ["text,Floor,label"] + rows
+        }
+        #expect(try await scratch.job("noise.csv", lines { $0 / 150 }).columnAdvice == nil)
+        var request = ImprovementRequest(file: try scratch.write("rows.csv", lines { $0 % 7 == 0 ? 0 : $0 % 2 }), seconds: 600)
+        request.by = .encoder
+        request.embeddings = "words"
+        let environment = RunEnvironment(world: World(clock: TickingClock(), disk: SystemDisk()))
+        let plain = try await request.run(in: try scratch.store(), environment: environment)
+        let advice = try #require(plain.columnAdvice)
+        #expect(plain.inputColumns == ["text"])
+        #expect(advice.hasSuffix("add: --prompt-field Floor,text"))
+        #expect(plain.text().contains(advice))
+        request.fields.prompt = "Floor,text"
+        let wider = try await request.run(in: try scratch.store(), environment: environment)
+        #expect(wider.columnAdvice == nil)
+        #expect(wider.after.accuracy.value > plain.after.accuracy.value)
+    }
+
+    @Test("of choices get a warning if every answer is the same", arguments: ["0", "¶"])
+    func equalChoices(label: String) async throws {
+        let lines = Self.lines("", #"{"question":"Which is §?","choices":["a§","b§"],"label":\#(label)}"#)
+        let introduction = try await scratch.job("rows.jsonl", lines).introduction
+        #expect(introduction.contains { $0.hasPrefix("warning: every answer is choice A") } == (label == "0"))
     }
 
     @Test("of chats that cannot be read are refused with the cause")

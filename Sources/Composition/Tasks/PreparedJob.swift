@@ -13,6 +13,10 @@ package struct PreparedJob: Sendable {
     package private(set) var notes: [String]
     package let contradictions: [ImprovementResult.Row]
     package let preferences: [UInt8]?
+    /// The numbers and categories beside the text, which the model does not get; nil if there are none to try.
+    package let unusedFeatures: UnusedFeatures?
+    /// The sentence on their gain, with the option that adds them; nil unless they are shown to help.
+    package private(set) var columnAdvice: String?
     /// The system message: the user's instruction, and the facts about the answers that a model cannot guess.
     package var instruction = ""
     /// The user's own verifier, which is started only once; nil if the kind's judges.
@@ -40,24 +44,27 @@ package struct PreparedJob: Sendable {
         let database = try files.database.map { try OpenedDatabase(path: $0) }
         let (kind, options) = try reading.readerOptions(for: request, host: host)
         let own = options.verifier == nil ? nil : try request.rowVerifier(programs: host)
-        let read = files.read
-        let reader =
+        // An agent or an environment gets its goals as they are written.
+        let sources = try JobSources(files, converting: request.harness == nil ? request : nil, learned: options.learned?.columns)
+        let reader = try await sources.locatingErrors {
             if let harness = request.harness {
                 try await JobReader(
-                    goals: try read(files.rows), test: try (files.test ?? files.foundTests.first).map(read), fields: request.fields,
+                    goals: sources.rows, test: sources.test ?? sources.foundTests.first, fields: request.fields,
                     kind: kind, hasDatabase: database != nil, harness: harness.anchored, options: options
                 ) { try own ?? host.verifier(of: $0, database: database) }
             } else {
                 try await JobReader(
-                    try read(files.rows), test: try files.test.map(read), foundTests: try files.foundTests.map(read),
+                    sources.rows, test: sources.test, foundTests: sources.foundTests,
                     fields: request.fields, kind: kind, hasDatabase: database != nil, options: options
                 ) { try own ?? host.verifier(of: $0, database: database) }
             }
+        }
         files.test = reader.testName
         self.files = files
         job = reader.job
-        notes = reader.notes
+        notes = sources.notes(adding: reader.notes)
         preferences = reader.preferences
+        unusedFeatures = reader.unusedFeatures
         ownVerifier = own
         givenInstruction = reading.instruction ?? reading.learned.map(Self.givenInstruction)
         isAtEndpoint = reading.isAtEndpoint
@@ -90,12 +97,14 @@ package struct PreparedJob: Sendable {
     /// Removes from the header all that only messages and predictors read; columns that are left out are noted instead.
     private mutating func dropDescriptiveFields() {
         if let unread = job.header.columns.unread, !unread.isEmpty {
-            notes.append("columns that are neither prompt nor answer: \(unread.joined(separator: ", ").shown)")
+            notes.append(
+                "columns that are neither prompt nor answer: \(unread.map(job.header.columns.spelling).joined(separator: ", ").shown)")
         }
         job.header.columns.impliedPrompt = nil
         job.header.columns.impliedAnswer = nil
         job.header.columns.unread = nil
         job.header.columns.decisive = nil
+        job.header.columns.spellings = nil
         job.header.columns.keepsText = nil
         job.header.dropLoggedLabels()
         if JobMeasure.primary(for: job.header) == nil { job.header.codec = nil }
@@ -178,9 +187,15 @@ package struct PreparedJob: Sendable {
         notes.append(note)
     }
 
+    /// Records the advice to add columns to the prompt, for the first notes and for the result.
+    package mutating func advise(onColumns advice: String) {
+        columnAdvice = advice
+        notes.append(advice)
+    }
+
     /// Adds notes on the given answers that would not come back from a predictor.
     package mutating func noteRoundTrip(host: ProgramHost) async throws {
-        guard job.header.verifier == nil, job.header.harness == nil, job.header.codec != nil || job.header.kind == .choices else { return }
+        guard job.header.verifier == nil, job.header.harness == nil, job.header.codec != nil else { return }
         let found = try await RoundTrip(of: try JobTask(job, programs: host)).notes(place: files.place(of:))
         notes += found
     }
@@ -309,17 +324,8 @@ extension OpenRows {
     package init(_ request: TaskRequest, learned: String?, seconds: Double) throws {
         let files = try JobFiles(of: request)
         guard files.database == nil else { throw BadInput("--teacher is not shown the tables of a database; leave one of them out") }
+        let sources = try JobSources(files, converting: request, learned: nil)
         try self.init(
-            try files.read(files.rows), test: try (files.test ?? files.foundTests.first).map(files.read), fields: request.fields,
-            learned: learned, seconds: seconds)
-    }
-}
-
-extension JobFiles {
-    /// The content of one of the files; a journal and a folder of batches are read as a log.
-    fileprivate func read(_ path: String) throws -> JobReader.File {
-        guard path == rows, !batchFiles.isEmpty else { return (path, try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path)) }
-        let contents = try batchFiles.map { try RowFile.unpacked(OpenedTask.bytes(of: $0), named: $0) }
-        return (path, Array(contents.joined(separator: [UInt8(ascii: "\n")])))
+            sources.rows, test: sources.test ?? sources.foundTests.first, fields: request.fields, learned: learned, seconds: seconds)
     }
 }

@@ -24,6 +24,8 @@ package struct Job: Sendable, Hashable {
         }
         /// The only responses that are admitted; empty if any text is.
         package var labels: [String] = []
+        /// The names of labels or tags that are numbers from 0, as the file declares them; nil if it declares none.
+        var labelNames: [String]?
         /// The SQLite file that queries run on; nil if rows make their own, or the job has no queries.
         package var database: GivenFile?
 
@@ -247,6 +249,8 @@ public struct JobError: Error, Hashable, Sendable, CustomStringConvertible {
     public let description: String
     /// Whether the file is a log of calls, which no verifier would make readable.
     package var isOfLog = false
+    /// The question whose answer would let the file be read; nil if the fault is another.
+    package var question: AnswerQuestion?
 
     /// An error with this sentence.
     package init(_ description: String) { self.description = description }

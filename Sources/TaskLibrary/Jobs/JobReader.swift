@@ -33,6 +33,8 @@ package struct JobReader {
         package var taught: TeacherAnswers?
         /// Whether the rows keep their columns, for a user's program.
         package var keepsColumns = false
+        /// Whether the names that a file declares for its labels become part of the job.
+        package var readsLabelNames = true
         /// Whether the rows become goals of a harness, and are split again then.
         var areGoals = false
 
@@ -48,6 +50,9 @@ package struct JobReader {
     package private(set) var contradictions: [(row: Job.Row, earlier: Job.Row)] = []
     /// For a job of preferences, all training pairs as a file that `run --preferences` reads.
     package internal(set) var preferences: [UInt8]?
+
+    /// The numbers and categories beside the text; nil if there are none, or if the prompt's columns were not chosen here.
+    package private(set) var unusedFeatures: UnusedFeatures?
 
     /// Whether measured rows were left out as near duplicates of others.
     private var hasCopies = false
@@ -102,11 +107,14 @@ package struct JobReader {
             try readPreferences(file, test: test ?? foundTests.first)
             return
         }
-        var sources = withoutBadReplies(main, fields: fields)
+        var sources = approvedRows(of: main, fields: fields)
         let taught = options.taught?.fill(&sources) ?? [:]
         let all = sources.map(\.fields)
         try Self.refuseUnpairedPreferences(all, in: file.name)
-        var doubt = try job.header.recognise(all, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
+        let table = ColumnTable(rows: all, written: main.columns)
+        let remarks = try job.header.recognise(table, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
+        notes += remarks.onColumns
+        var doubt = remarks.onKind
         if options.verifier == nil, main.log != nil || options.taught != nil {
             let columns = job.header.columns
             let recognised = job.header.kind
@@ -136,6 +144,7 @@ package struct JobReader {
             if let note = results.note { notes.append(note) }
         }
         let usable = try await read(sources, of: main, by: reader)
+        if fields.prompt == nil && options.learned == nil { try checkPrompts(lackedBy: usable.empty, in: main) }
         var rows = usable.rows
         try refuseWordsForCalls(rows, in: main.file)
         reader.census = usable.census
@@ -143,8 +152,9 @@ package struct JobReader {
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
             let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds, calls: calls)
-            let offered = withoutBadReplies(parsed, fields: fields)
+            let offered = approvedRows(of: parsed, fields: fields)
             let own = try await read(offered, of: parsed, by: reader).rows
+            if test != nil, own.allSatisfy({ $0.reference == nil }) { try checkAnswerColumn(of: parsed, trainedOn: file.name) }
             // Competitions publish their test rows without answers, or with one placeholder such as -1.
             guard test != nil || Set(own.compactMap(\.reference)).count > 1 else {
                 notes.append("\(candidate.name) has no answers to test on, and is not used")
@@ -190,7 +200,7 @@ package struct JobReader {
         rows = limited(rows, in: file.name)
         let splits = split(main.file.repeating(rows), test: tested, marks: marks)
         contradictions = splits.contradictions
-        note(splits, of: main.file, isTrained: isTrained)
+        note(splits, of: main.file, table: table, isTrained: isTrained)
         dropCorrectedLabels()
         let fewest = JobSplits.fewestRows - (tested == nil ? 0 : JobSplits.fewestMeasured)
         try checkSize(file: file.name, test: testName, fewest: fewest, sources: all)
@@ -203,10 +213,14 @@ package struct JobReader {
         let place = places(in: main.file)
         if !options.areGoals && options.verifier == nil {
             trimEntities(place: place)
+            recordLabelNames(declaredIn: file)
             recordTagSpelling(learned: learned?.tagSpelling)
             noteExtremeScores(place: place)
         }
         if isTrained, options.seconds != nil, let note = job.noteOnMissingCodec(place: place) { notes.append(note) }
+        if isTrained, let seconds = options.seconds, fields.prompt == nil, options.learned == nil, main.log == nil {
+            unusedFeatures = UnusedFeatures(of: job, in: table, sources: sources, seconds: seconds)
+        }
         // `run`, which has no time limit, samples objects freely.
         let isFree = options.areGoals || job.header.kind == .objects && options.seconds == nil
         job.header.shape = learned != nil || isFree ? learned?.shape : ResponseShape(job)
@@ -218,13 +232,18 @@ package struct JobReader {
     }
 
     /// Reports the rows that splitting merged or left out, and the labels that it could not test.
-    private mutating func note(_ splits: JobSplits, of file: RowFile, isTrained: Bool) {
+    private mutating func note(_ splits: JobSplits, of file: RowFile, table: ColumnTable, isTrained: Bool) {
         let own = splits.contradictions.filter { $0.row.file == nil }
         if let (row, other) = own.first {
+            let prompt = job.header.columns.prompt.map(JobColumns.key)
+            let inputs = TableProfile(table).columns.filter { prompt.contains($0.name.key) }
+            // Two rows of a table may have equal values and different outcomes, and both be right.
+            let isTable = InputChoice.isTable(inputs, hasAnswer: false)
+            let remedy = isTable ? "; to keep all rows, add a column that tells them apart" : ", so delete the wrong ones"
             notes.append(
                 "\(file.name) gives different answers to the same prompt \(counted(own.count, "time")) "
                     + "(\(file.unit.place(row.line, in: file.name)) and \(other.line)); if prompts are exactly equal, the last row counts, "
-                    + "or a majority of at least \(JobSplits.fewestToOutvote), so delete the wrong ones")
+                    + "or a majority of at least \(JobSplits.fewestToOutvote)\(remedy)")
         }
         let repetitions = splits.repetitions
         if repetitions > 0 {
@@ -246,17 +265,6 @@ package struct JobReader {
                 "the test has no row for \(labels) '\(first.shown)', so the result says nothing about \(them); check the spelling, or add "
                     + "rows that have \(them)")
         }
-    }
-
-    /// The rows of a file; of chats whose replies are marked as good or bad, the good ones without their mark.
-    private mutating func withoutBadReplies(_ parsed: ParsedFile, fields: RowFields) -> [SourceRow] {
-        let named = fields.answer ?? options.learned?.columns.answer
-        guard named == nil, !parsed.rows.isEmpty, parsed.rows.allSatisfy({ $0.fields.isGoodReply != nil }) else { return parsed.rows }
-        let good = parsed.rows.filter { $0.fields.isGoodReply == true }
-        notes.append(
-            "\(parsed.file.name): 'label' is taken to mark replies as good or bad, so those with true are the answers, and "
-                + "\(counted(parsed.rows.count - good.count, "row")) with false left out; to learn the mark, add --answer-field label")
-        return good.map { row -> SourceRow in (source: row.source, fields: JobFields(row.fields.members.filter { $0.key != "label" })) }
     }
 
     /// Makes these rows and the rehearsed ones those of the job.
@@ -285,7 +293,7 @@ package struct JobReader {
 
     /// The rows of a file that can be used, and the chats among them that were cut; a few unusable rows are left out with a note.
     private mutating func read(_ sources: [SourceRow], of parsed: ParsedFile, by reader: JobRowReader) async throws -> (
-        rows: [Job.Row], cut: [FirstCalls.Chat], census: ChoiceCensus
+        rows: [Job.Row], cut: [FirstCalls.Chat], census: ChoiceCensus, empty: [Int]
     ) {
         let (name, unit) = (parsed.file.name, parsed.file.unit)
         var reader = reader
@@ -349,14 +357,15 @@ package struct JobReader {
             guard !rows.isEmpty else {
                 throw JobError("\(name): no row has a prompt in \(job.header.columns.promptInWords); give the file the same columns")
             }
-            notes.append("\(counted(empty.count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
+            let count = parsed.file.count(withRepetitionsOf: empty)
+            notes.append("\(counted(count, "row")) left out without a prompt (\(unit.place(first, in: name)))")
         }
         if job.header.kind == .passages, case let count = rows.count(where: { $0.reference == PassageVerifier.noAnswer }), count > 0 {
             notes.append("\(name): the right response to \(counted(count, "unanswerable question")) is '\(PassageVerifier.noAnswer)'")
         }
         let calls = FirstCalls(rows, sources: sources, header: job.header, file: name, areGoals: options.areGoals)
         notes += calls.notes
-        return (rows: calls.rows, cut: calls.cut, census: reading.census)
+        return (rows: calls.rows, cut: calls.cut, census: reading.census, empty: empty)
     }
 
     /// A random part of a very large file.
@@ -380,6 +389,11 @@ package struct JobReader {
                     "\(file): the model was trained on so many of these rows that too few are left to measure it; add at least "
                         + "\(2 * JobSplits.fewestMeasured) new rows with an answer")
             }
+            if own < fewest, let options = job.header.columns.exchangingOptions(in: sources) {
+                throw JobError(
+                    "\(file): the prompts are only a few labels and the answers all differ, so the two columns seem to be swapped; "
+                        + "exchange their names, or add: \(options)")
+            }
             var advice = once
             if own < fewest, let wider = job.header.columns.widerPrompt(telling: fewest, apartAmong: sources) {
                 advice += "; the content of other columns tells the rows apart, so if the model needs it, add: --prompt-field "
@@ -400,7 +414,7 @@ package struct JobReader {
 extension JobColumns {
     /// The prompt's columns, for messages.
     package var promptInWords: String {
-        prompt.isEmpty ? "'prompt', 'question' or 'messages'" : prompt.map { "'\($0.shown)'" }.joined(separator: " and ")
+        prompt.isEmpty ? "'prompt', 'question' or 'messages'" : prompt.map { "'\(spelling(of: $0).shown)'" }.joined(separator: " and ")
     }
 }
 
