@@ -35,24 +35,12 @@ package struct BERT: Sendable {
     init(_ architecture: BERTArchitecture, weights file: SafetensorsFile) throws {
         let specifications = Self.networkType(of: architecture).specifications(of: architecture)
         let hasHead = file.tensorNames.contains(architecture.headedPrefix + specifications.tables[0].name)
-        func name(of array: ParameterSpecification) -> String {
-            (hasHead ? architecture.headedPrefix : "") + architecture.storedName(array.name)
-        }
-        // No memory is allocated before the file has confirmed all sizes.
-        for array in specifications.tables + specifications.layers {
-            let shape = try file.info(name(of: array)).shape
-            guard shape == array.shape else {
-                throw EncoderError(file.name, "\(array.name) has the shape \(shape.prefix(8)), but config.json implies \(array.shape)")
-            }
-        }
+        func storedName(_ name: String) -> String { (hasHead ? architecture.headedPrefix : "") + architecture.storedName(name) }
+        try EncoderWeights.check(specifications.tables + specifications.layers, in: file, storedName: storedName)
         // Products with frozen matrices give a row the same bits in any batch, on every processor.
         // The tables are not frozen, which would spread each of their rows over as many cache lines as it has numbers.
         self.init(architecture, tables: Parameters(specifications.tables), parameters: Parameters(specifications.layers, frozen: .float32))
-        for (array, owner) in arrays {
-            let isFinite = try owner.write(array.name) { start, piece in try file.read(name(of: array), from: start, into: &piece) }
-            guard isFinite else { throw EncoderError(file.name, "\(array.name) holds NaN or infinity") }
-            owner.didChange()
-        }
+        try weights.read(from: file, storedName: storedName)
     }
 
     private init(_ architecture: BERTArchitecture, tables: Parameters, parameters: Parameters) {
@@ -70,13 +58,7 @@ package struct BERT: Sendable {
 
     private func copy(into unwritten: Parameters) -> BERT {
         let copy = BERT(architecture, tables: tables, parameters: unwritten)
-        for array in parameters.specifications {
-            _ = copy.parameters.write(array.name) { start, piece in
-                let values = parameters.values(of: array.name, in: start..<start + piece.count)
-                for index in values.indices { piece[index] = values[index] }
-            }
-        }
-        copy.parameters.didChange()
+        EncoderWeights.copy(parameters, to: unwritten)
         return copy
     }
 
@@ -88,18 +70,15 @@ package struct BERT: Sendable {
 
     /// Writes a checkpoint that transformers loads, with the arrays of a task head if there are any.
     func write(to url: URL, head: [(name: String, shape: [Int], floats: [Float])]) throws {
-        let arrays = arrays
         let prefix = head.isEmpty ? "" : architecture.headedPrefix
-        let entries = arrays.map { (prefix + architecture.storedName($0.array.name), $0.array.shape) } + head.map { ($0.name, $0.shape) }
-        try SafetensorsWriter.write(entries, metadata: ["format": "pt"], to: url) { index, range in
-            guard index < arrays.count else { return Array(head[index - arrays.count].floats[range]) }
-            return arrays[index].owner.values(of: arrays[index].array.name, in: range)
-        }
+        try weights.write(to: url, head: head) { prefix + architecture.storedName($0) }
     }
 
     /// The array that has this name in a checkpoint of BERT or ModernBERT without a head; it must exist.
     package func array(named name: String) -> (shape: [Int], floats: [Float]) {
-        guard let (array, owner) = arrays.first(where: { $0.array.name == name }) else { preconditionFailure("no array \(name)") }
+        guard let (array, owner) = weights.arrays.first(where: { $0.array.name == name }) else {
+            preconditionFailure("no array \(name)")
+        }
         return (array.shape, owner.values(of: name, in: 0..<array.count))
     }
 
@@ -110,9 +89,7 @@ package struct BERT: Sendable {
         network.hiddenStates(of: sequences, on: tape, dropout: dropout)
     }
 
-    private var arrays: [(array: ParameterSpecification, owner: Parameters)] {
-        [tables, parameters].flatMap { owner in owner.specifications.map { ($0, owner) } }
-    }
+    private var weights: EncoderWeights { EncoderWeights(tables, parameters) }
 
     private static func networkType(of architecture: BERTArchitecture) -> any EncoderNetwork.Type {
         if architecture.family == .modernbert { return ModernBERTNetwork.self }

@@ -3,12 +3,6 @@ import Tensors
 
 /// The forward pass of BERT (arXiv:1810.04805), which DistilBERT, RoBERTa and MPNet share.
 struct BERTNetwork: EncoderNetwork {
-    /// The matrix and bias of a linear layer, or the gain and bias of a norm.
-    private struct Affine {
-        let weight: Tensor
-        let bias: Tensor
-    }
-
     private struct Layer {
         /// The query, key and value projections as one.
         let projections: Affine
@@ -56,10 +50,7 @@ struct BERTNetwork: EncoderNetwork {
         if architecture.family == .mpnet { addTable("encoder.relative_attention_bias", bucketCount, architecture.heads) }
 
         var layers: [ParameterSpecification] = []
-        func add(_ names: [String], _ shape: Int...) {
-            layers += names.map { ParameterSpecification($0 + ".weight", shape: shape, decays: false) }
-            layers += names.map { ParameterSpecification($0 + ".bias", shape: [shape[0]], decays: false) }
-        }
+        func add(_ names: [String], _ shape: Int...) { layers += Affine.specifications(names, shape: shape) }
         add(["embeddings.LayerNorm"], C)
         for index in 0..<architecture.layers {
             let layer = "encoder.layer.\(index)."
@@ -74,9 +65,6 @@ struct BERTNetwork: EncoderNetwork {
     init(_ architecture: BERTArchitecture, tables: Parameters, parameters: Parameters) {
         let C = architecture.width
         let F = architecture.innerWidth
-        func affine(_ name: String, _ shape: Int...) -> Affine {
-            Affine(weight: parameters.tensor(name + ".weight", shape: shape), bias: parameters.tensor(name + ".bias", shape: [shape[0]]))
-        }
         func optionalTable(_ name: String) -> Tensor? {
             tables.specifications.first { $0.name == name }.map { tables.tensor(name, shape: $0.shape) }
         }
@@ -85,12 +73,14 @@ struct BERTNetwork: EncoderNetwork {
         positions = tables.tensor("embeddings.position_embeddings.weight", shape: [architecture.firstPosition + architecture.positions, C])
         tokenTypes = optionalTable("embeddings.token_type_embeddings.weight")
         distances = optionalTable("encoder.relative_attention_bias.weight")
-        norm = affine("embeddings.LayerNorm", C)
+        norm = parameters.affine("embeddings.LayerNorm", C)
         layers = (0..<architecture.layers).map { "encoder.layer.\($0)." }.map { layer in
             Layer(
-                projections: affine(layer + "attention.self.query", 3 * C, C), output: affine(layer + "attention.output.dense", C, C),
-                attentionNorm: affine(layer + "attention.output.LayerNorm", C), up: affine(layer + "intermediate.dense", F, C),
-                down: affine(layer + "output.dense", C, F), norm: affine(layer + "output.LayerNorm", C))
+                projections: parameters.affine(layer + "attention.self.query", 3 * C, C),
+                output: parameters.affine(layer + "attention.output.dense", C, C),
+                attentionNorm: parameters.affine(layer + "attention.output.LayerNorm", C),
+                up: parameters.affine(layer + "intermediate.dense", F, C), down: parameters.affine(layer + "output.dense", C, F),
+                norm: parameters.affine(layer + "output.LayerNorm", C))
         }
     }
 
@@ -98,14 +88,11 @@ struct BERTNetwork: EncoderNetwork {
 
     func hiddenStates(of sequences: [BERT.Input], on tape: Tape, dropout: ((Tensor) -> Tensor)?) -> Tensor {
         let packed = PackedSequences(lengths: sequences.map(\.ids.count))
-        let C = architecture.width
-        func linear(_ x: Tensor, _ layer: Affine, addedTo residual: Tensor? = nil) -> Tensor {
-            if let dropout, let residual { return tape.add(residual, dropout(linear(x, layer))) }
-            return tape.adding(bias: layer.bias, to: tape.linear(x, layer.weight, addedTo: residual))
+        func linear(_ x: Tensor, _ layer: Affine, addedTo residual: Tensor) -> Tensor {
+            if let dropout { return tape.add(residual, dropout(tape.linear(x, layer))) }
+            return tape.linear(x, layer, addedTo: residual)
         }
-        func normalized(_ x: Tensor, _ norm: Affine) -> Tensor {
-            tape.layerNorm(x, gain: norm.weight, bias: norm.bias, epsilon: architecture.epsilon)
-        }
+        func normalized(_ x: Tensor, _ norm: Affine) -> Tensor { tape.layerNorm(x, norm, epsilon: architecture.epsilon) }
         var tokens = tape.embedding(sequences.flatMap(\.ids), table: words)
         if let tokenTypes {
             let types = sequences.flatMap(\.types).map { min($0, Int32(architecture.tokenTypes - 1)) }
@@ -116,14 +103,9 @@ struct BERTNetwork: EncoderNetwork {
         var x = normalized(tape.add(tokens, tape.embedding(places, table: positions)), norm)
         x = dropout?(x) ?? x
         for layer in layers {
-            let all = linear(x, layer.projections)
-            let attended = tape.bidirectionalAttention(
-                q: all.columns(0..<C), k: all.columns(C..<2 * C), v: all.columns(2 * C..<3 * C), headWidth: C / architecture.heads,
-                sequences: packed, bias: bias)
+            let attended = tape.selfAttention(tape.linear(x, layer.projections), heads: architecture.heads, sequences: packed, bias: bias)
             x = normalized(linear(attended, layer.output, addedTo: x), layer.attentionNorm)
-            let inner = linear(x, layer.up)
-            // Training takes the tanh formula, which has a fast backward pass and differs by less than 5e-4.
-            x = normalized(linear(tape.isRecording ? tape.tanhGELU(inner) : tape.polynomialGELU(inner), layer.down, addedTo: x), layer.norm)
+            x = normalized(linear(tape.encoderGELU(tape.linear(x, layer.up)), layer.down, addedTo: x), layer.norm)
         }
         return x
     }
