@@ -19,6 +19,7 @@ extension ConversationEncoder {
     ///
     /// Template arguments have no effect on a format by name, as on a template that does not read them.
     package func prompt(of asked: AskedConversation) throws(ConversationRefusal) -> [TokenID] {
+        guard !asked.hasImages else { throw .textOnly }
         do {
             return try prompt(
                 of: asked.turns.map(Message.init), tools: asked.tools, arguments: format.template == nil ? nil : asked.arguments)

@@ -76,6 +76,7 @@ extension GenerationEngine {
             throw .tools("the model does not support tools")
         }
         guard conversation.arguments == nil else { throw .arguments("the model takes no chat template arguments") }
+        guard !conversation.hasImages else { throw .textOnly }
         if let reason = refusal(of: conversation.turns) { throw .messages(reason) }
         return prompt(of: conversation.turns)
     }

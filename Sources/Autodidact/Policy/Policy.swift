@@ -91,10 +91,20 @@ extension Policy {
     public var endOfTurn: TokenID? { nil }
 
     /// The text itself, for models without a chat format.
-    public func prompt(for text: String) throws -> [TokenID] { try encode(text) }
+    ///
+    /// - Throws: `ConversationRefusal.images` if the text shows an image.
+    public func prompt(for text: String) throws -> [TokenID] {
+        try ConversationRefusal.refuseImages(in: text)
+        return try encode(text)
+    }
 
     /// The text itself, for models without a chat format.
-    public func followUp(to text: String, isClosed: Bool) throws -> [TokenID] { try encode(text) }
+    ///
+    /// - Throws: `ConversationRefusal.images` if the text shows an image.
+    public func followUp(to text: String, isClosed: Bool) throws -> [TokenID] {
+        try ConversationRefusal.refuseImages(in: text)
+        return try encode(text)
+    }
 }
 
 /// A token's index in its policy's vocabulary.

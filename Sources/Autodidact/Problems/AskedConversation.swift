@@ -29,6 +29,8 @@ public struct ConversationTurn: Sendable, Hashable, Codable {
     /// The role of the author.
     public let speaker: Speaker
     /// The content, treated as plain text even if it contains the text of a special token.
+    ///
+    /// Each image stands in it as a mark with the image's digest; `text.images` lists them.
     public var text: String
     /// A name that distinguishes participants with the same role; only some templates use it.
     public var name: String?
@@ -36,9 +38,15 @@ public struct ConversationTurn: Sendable, Hashable, Codable {
     public var calls: [ToolCall] = []
     /// The `id` of the call that a tool message answers; only some templates use it.
     public var callID: String?
+    /// The images whose bytes the message keeps in memory; they are not encoded with it.
+    package var attachments: [ImageAttachment] = []
 
     /// Creates a text message.
     public init(_ speaker: Speaker, _ text: String) { (self.speaker, self.text) = (speaker, text) }
+
+    private enum CodingKeys: String, CodingKey {
+        case speaker, text, name, calls, callID
+    }
 }
 
 /// An error in turning a conversation into a prompt, with a human-readable reason.
@@ -49,6 +57,8 @@ public enum ConversationRefusal: Error, Hashable, Sendable {
     case tools(String)
     /// The template does not use one of the extra arguments.
     case arguments(String)
+    /// The model cannot see the images.
+    case images(String)
 }
 
 extension ConversationRefusal: CustomStringConvertible {
@@ -56,7 +66,7 @@ extension ConversationRefusal: CustomStringConvertible {
     public var description: String {
         switch self {
         case .messages(let reason): "the model's chat template refuses the messages: \(reason.shown)"
-        case .tools(let reason), .arguments(let reason): reason
+        case .tools(let reason), .arguments(let reason), .images(let reason): reason
         }
     }
 }

@@ -23,7 +23,7 @@ extension ConversationEncoder {
             return nil
         } catch {
             switch error {
-            case .messages(let reason), .tools(let reason), .arguments(let reason): return reason
+            case .messages(let reason), .tools(let reason), .arguments(let reason), .images(let reason): return reason
             }
         }
     }

@@ -98,6 +98,7 @@ struct CompletionPlan: Sendable {
                     switch error as? ConversationRefusal ?? .messages("\(error)") {
                     case .messages(let reason): (name, "the model's chat template rejects '\(name)': \(reason.shown)")
                     case .tools(let reason): (name, "the model's chat format cannot render the tool calls in '\(name)': \(reason.shown)")
+                    case .images: (name, "'\(name)' has an image, but the model reads only text; leave the image out")
                     case .arguments(let reason):
                         ("chat_template_kwargs", "the model's chat format cannot use 'chat_template_kwargs': \(reason.shown)")
                     }
