@@ -104,10 +104,10 @@ let package = Package(
         .target(name: "Studies", dependencies: ["Systems"], swiftSettings: quick),
         .target(
             name: "Backends", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Randomness", "Texts"], swiftSettings: optimised),
-        .target(name: "Embeddings", dependencies: ["Autodidact", "LanguageModel", "Tensors", "Texts"], swiftSettings: optimised),
+        .target(name: "Embeddings", dependencies: ["Autodidact", "Images", "LanguageModel", "Tensors", "Texts"], swiftSettings: optimised),
         .target(
             name: "Predictors",
-            dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Randomness", "TaskLibrary", "Tensors", "Texts"],
+            dependencies: ["Autodidact", "Embeddings", "Images", "LanguageModel", "Randomness", "TaskLibrary", "Tensors", "Texts"],
             swiftSettings: optimised),
         .target(
             name: "AutodidactRuntime",
@@ -227,7 +227,7 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "ParityTests", dependencies: ["Autodidact", "Embeddings", "LanguageModel", "Tensors", "Randomness"],
+            name: "ParityTests", dependencies: ["Autodidact", "Embeddings", "Images", "LanguageModel", "Tensors", "Randomness"],
             exclude: ["Fixtures"], swiftSettings: quick
         ),
         .testTarget(
@@ -283,7 +283,7 @@ let package = Package(
         ),
         .testTarget(
             name: "PredictorsTests",
-            dependencies: ["Predictors", "Autodidact", "Embeddings", "Randomness", "TaskLibrary", "Tensors", "TestSupport"],
+            dependencies: ["Predictors", "Autodidact", "Embeddings", "Images", "Randomness", "TaskLibrary", "Tensors", "TestSupport"],
             swiftSettings: quick),
         .testTarget(name: "QueriesTests", dependencies: ["Queries", "Autodidact"], swiftSettings: quick),
         .testTarget(

@@ -75,12 +75,13 @@ struct Distillation {
         -> (member: any Member, steps: Int)?
     {
         guard let encoder = start.member as? EncoderWithHead else { preconditionFailure("only an encoder is fine-tuned") }
-        var settings = FineTuning.Settings(for: encoder.features, kind: space.kind, rows: rows.count)
+        var settings = encoder.features.settings(for: space.kind, rows: rows.count)
         settings.mostSteps = max(settings.mostSteps, lessons.count / settings.batch)
-        guard secondsLeft() > Double(2 * FineTuning.warmUp * settings.batch) * PredictorSearch.trainingCost * start.pace else { return nil }
+        let rowSeconds = encoder.features.trainingCost * start.pace
+        guard secondsLeft() > Double(2 * FineTuning.warmUp * settings.batch) * rowSeconds else { return nil }
         let tuning = FineTuning(encoder.features, head: encoder.head, space: space, settings: settings, cores: cores)
         let steps = try tuning.run(on: lessons, key: key("encoder"), secondsLeft: secondsLeft)
-        return (EncoderWithHead(tuning.encoder, tuning.head), steps)
+        return (tuning.member, steps)
     }
 
     /// The variation at each place after the rows, given the teacher's logits of the rows.

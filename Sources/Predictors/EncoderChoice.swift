@@ -9,6 +9,11 @@ package enum EncoderChoice {
     /// Encoders that have learned to mark answers, which a few thousand rows cannot teach.
     private static let englishReaders = ["deepset/tinyroberta-squad2", "distilbert/distilbert-base-cased-distilled-squad"]
 
+    /// The encoders of images, the quicker first.
+    private static let images = ["facebook/dinov2-small", "google/siglip2-base-patch16-224"]
+    /// About the seconds in which one core embeds an image with both.
+    private static let secondsPerImage = 0.7
+
     /// Frequent English words that are rare in other languages.
     private static let englishWords: Set<Substring> = [
         "the", "and", "you", "that", "this", "with", "are", "not", "it", "what", "how", "can", "from", "be", "they", "your", "would",
@@ -26,5 +31,10 @@ package enum EncoderChoice {
         if known >= 0.05 && foreignLetters < 0.005 { return kind == .passage ? englishReaders : english }
         // Titles and keywords have few such words in any language, so the validation rows decide.
         return foreignLetters < 0.005 ? [multilingual, english[0]] : [multilingual]
+    }
+
+    /// The names of the encoders for so many images; the second, a download of 1.5 GB, only if the search is likely to try it.
+    package static func names(forImages count: Int, coreSeconds: Double) -> [String] {
+        Array(images.prefix(Double(count) * secondsPerImage <= PredictorSearch.frozenShare * coreSeconds ? 2 : 1))
     }
 }

@@ -1,8 +1,9 @@
 import Embeddings
 import Synchronization
+import TaskLibrary
 import Tensors
 
-/// An encoder as the source of the vectors that a task head reads.
+/// An encoder of texts as the source of the vectors that a task head reads.
 struct EncoderFeatures: Sendable {
     /// The tokens of a row.
     struct Tokens: Sendable {
@@ -55,6 +56,8 @@ struct EncoderFeatures: Sendable {
             var positions: [Int] = windows.positions.map(\.lowerBound)
             if input == .passage { positions = [0, 0] + windows.positions.flatMap { [$0.lowerBound, $0.upperBound] } }
             return Tokens(sequences: windows.inputs, positions: positions, isTruncated: windows.isTruncated)
+        case .image:
+            preconditionFailure("an encoder of texts reads no images")
         }
     }
 
@@ -71,8 +74,7 @@ struct EncoderFeatures: Sendable {
             let pooled: [Int] = ranges[windows].flatMap { checkpoint.poolsFirstToken ? $0.prefix(1) : $0 }
             return tape.matmul(Tensor(pooled.map { _ in 1 }, shape: [1, pooled.count]), tape.rows(pooled, of: states))
         }
-        let gain = Tensor(Array(repeating: 1 / Float(states.width).squareRoot(), count: states.width), shape: [states.width])
-        let units = tape.rmsNorm(tape.concatRows(sums), gain: gain, epsilon: 1e-12)
+        let units = tape.unitRows(of: tape.concatRows(sums))
         if input == .sentence { return units }
         let firsts = (0..<rows.count).map { 2 * $0 }
         let product = tape.multiply(tape.rows(firsts, of: units), tape.rows(firsts.map { $0 + 1 }, of: units))
@@ -114,6 +116,47 @@ struct EncoderFeatures: Sendable {
         }
         return zip(starts, starts.dropFirst() + [rows.count]).map { $0..<$1 }
     }
+}
+
+extension EncoderFeatures: TunableEncoder {
+    var hiddenWidth: Int { checkpoint.model.width }
+    var parameters: Parameters { checkpoint.model.parameters }
+    var trainingCost: Double { 3.3 }
+
+    func embeddings(of examples: [Example], cores: Cores) throws -> [Float] { try values(of: examples.map(tokens), cores: cores) }
+
+    func settings(for kind: Target.Kind, rows: Int) -> FineTuning.Settings {
+        // The rates are those of MiniLM-L6, with 10.6 million weights in its layers; larger encoders need lower ones.
+        let plan: (rate: Float, passes: Int) =
+            switch kind {
+            case .label: (1.3e-4, 4)
+            case .labelSet, .score: (1.5e-4, 3)
+            case .entities: (3.5e-4, 6)
+            case .passage: (5e-5, 2)
+            }
+        let batch = kind == .passage ? 8 : kind == .entities || rows < 2_000 ? 16 : 32
+        return FineTuning.Settings(
+            rate: plan.rate * (10.6e6 / Float(parameters.count)).squareRoot(), batch: batch,
+            mostSteps: max(plan.passes * rows / batch, kind == .entities ? 200 : 60))
+    }
+
+    func copy(isTrainable: Bool) -> EncoderFeatures {
+        var copy = self
+        copy.checkpoint.model = checkpoint.model.copy(isTrainable: isTrainable)
+        return copy
+    }
+
+    func shards(of batch: [Example], cores: Cores) -> [Shard] {
+        var reader = self
+        reader.mostTokens = Self.mostTrainedTokens
+        let rows = batch.map(reader.tokens)
+        checkpoint.model.pack(on: cores)
+        return Self.shards(of: rows, tokens: 1_024).map { (range: Range<Int>) -> Shard in
+            (range, { tape, dropout in vectors(of: rows[range], on: tape, dropout: dropout) })
+        }
+    }
+
+    func member(under head: TaskHead) -> any EncoderMember { EncoderWithHead(self, head) }
 }
 
 extension TaskHead {

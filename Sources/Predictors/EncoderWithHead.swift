@@ -3,7 +3,7 @@ import Foundation
 import TaskLibrary
 import Tensors
 
-/// A frozen or fine-tuned encoder under a task head; `PredictorSearch` trains it in steps of its own.
+/// A frozen or fine-tuned encoder of texts under a task head; `PredictorSearch` trains it in steps of its own.
 struct EncoderWithHead: Sendable {
     private(set) var features: EncoderFeatures
     let head: TaskHead
@@ -14,12 +14,12 @@ struct EncoderWithHead: Sendable {
     }
 }
 
-extension EncoderWithHead: Member {
+extension EncoderWithHead: EncoderMember {
     static let folderPrefix = "encoder-"
     static let format = 1
 
     init?(folder: URL, input: TaskHead.Input?, space: OutputSpace) throws {
-        guard let input else { return nil }
+        guard let input, input != .image else { return nil }
         let checkpoint = try EncoderCheckpoint(folder: folder)
         guard let head = try checkpoint.storedHead(for: input, outputs: space.width) else { return nil }
         var features = EncoderFeatures(checkpoint: checkpoint, input: input)
@@ -27,12 +27,8 @@ extension EncoderWithHead: Member {
         self.init(features, head)
     }
 
-    var distinctiveWeights: [Float] { head.weights + head.biases }
+    var encoder: any TunableEncoder { features }
     var input: TaskHead.Input? { features.input }
-
-    var roundedArithmetic: Arithmetic? {
-        features.checkpoint.model.parameters.frozen == .int8 ? features.checkpoint.model.parameters.arithmetic : nil
-    }
 
     func logits(of examples: [Example], in space: OutputSpace, cores: Cores) throws -> Output {
         let tokens = examples.map(features.tokens)
@@ -40,9 +36,7 @@ extension EncoderWithHead: Member {
         guard features.input == .sentence else {
             return (space.divided(try features.values(of: tokens, under: head, cores: cores), among: examples), truncated, nil)
         }
-        let vectors = try features.values(of: tokens, cores: cores)
-        let embeddings = stride(from: 0, to: vectors.count, by: features.width).map { Array(vectors[$0..<$0 + features.width]) }
-        return (space.divided(head.logits(of: vectors), among: examples), truncated, embeddings)
+        return output(for: try features.values(of: tokens, cores: cores), of: examples, in: space, truncated: truncated)
     }
 
     func multiplications(for example: Example) -> Int { features.tokens(of: example).count * features.checkpoint.model.parameters.count }
@@ -62,7 +56,7 @@ extension EncoderWithHead: Member {
 }
 
 extension OutputSpace {
-    /// The ways in which an encoder can read the rows.
+    /// The ways in which an encoder of texts can read the rows.
     func inputs(forPairs: Bool) -> [TaskHead.Input] {
         switch kind {
         case .entities: [.words]

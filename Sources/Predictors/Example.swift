@@ -1,9 +1,13 @@
+import Autodidact
 import TaskLibrary
+import Texts
 
 /// A row as learners read it.
 struct Example: Sendable {
     /// One text, or a pair.
     let texts: [String]
+    /// The images that the row shows, whose marks are not in `texts`; none if answers are parts of a text.
+    var images: [ImageID]
     /// The words of the last text if answers are parts of it; else none.
     private(set) var words: [Word]
     /// Nil if the row has no answer that a task head could give.
@@ -13,10 +17,12 @@ struct Example: Sendable {
     let division: Word.Division?
 
     init(texts: [String], target: Target?, kind: Target.Kind, division: Word.Division? = nil) {
-        self.texts = texts
+        let marksWords = kind == .entities || kind == .passage
+        images = marksWords ? [] : texts.flatMap(\.images)
+        self.texts = images.isEmpty ? texts : texts.map(\.withoutImages.withoutOuterSpace)
         self.target = target
         self.division = division
-        words = kind == .entities || kind == .passage ? Word.all(in: texts[texts.count - 1], division: division) : []
+        words = marksWords ? Word.all(in: texts[texts.count - 1], division: division) : []
     }
 
     /// The rows with the longest words that fit their spans.

@@ -13,7 +13,7 @@ struct FineTuning {
         var mostSteps: Int
     }
 
-    private let features: EncoderFeatures
+    private let encoder: any TunableEncoder
     private let space: OutputSpace
     private let settings: Settings
     private let cores: Cores
@@ -33,32 +33,25 @@ struct FineTuning {
     /// The head's learning rate, relative to the root mean square of its first weights.
     private static let relativeHeadRate: Float = 0.01
 
-    init(_ start: EncoderFeatures, head: TaskHead, space: OutputSpace, settings: Settings, cores: Cores) {
-        var features = start
-        features.checkpoint.model = start.checkpoint.model.copy(isTrainable: true)
-        self.features = features
+    init(_ start: any TunableEncoder, head: TaskHead, space: OutputSpace, settings: Settings, cores: Cores) {
+        encoder = start.copy(isTrainable: true)
         self.space = space
         self.settings = settings
         self.cores = cores
-        gradients = ParameterGradients(features.checkpoint.model.parameters)
-        optimizer = AdamW(features.checkpoint.model.parameters)
+        gradients = ParameterGradients(encoder.parameters)
+        optimizer = AdamW(encoder.parameters)
         headParameters = Parameters([ParameterSpecification("head", shape: [head.weights.count + head.biases.count], decays: false)])
         headParameters.storage.write(head.weights + head.biases)
         headOptimizer = AdamW(headParameters)
         headRate = Self.relativeHeadRate * (LBFGS.dot(head.weights, head.weights) / Float(head.weights.count)).squareRoot()
-        let ones = Tensor(Array(repeating: 1, count: 512 * start.checkpoint.model.width), shape: [512, start.checkpoint.model.width])
+        let ones = Tensor(Array(repeating: 1, count: 512 * start.hiddenWidth), shape: [512, start.hiddenWidth])
         masks = Tape(recording: true).dropout(ones, probability: Self.dropout, seed: SeedTree(root: 0)("masks"))
     }
 
-    /// The encoder as it is now, frozen.
-    var encoder: EncoderFeatures {
-        var frozen = features
-        frozen.checkpoint.model = features.checkpoint.model.copy(isTrainable: false)
-        return frozen
-    }
+    /// The encoder and its head as they are now, frozen.
+    var member: any EncoderMember { encoder.copy(isTrainable: false).member(under: head) }
 
-    /// The head as it is now.
-    var head: TaskHead {
+    private var head: TaskHead {
         let values = headParameters.storage.read(0..<headParameters.count)
         return TaskHead(weights: values.dropLast(space.width), biases: values.suffix(space.width))
     }
@@ -89,7 +82,7 @@ struct FineTuning {
             }
             step += 1
             let share = step <= Self.warmUp ? Float(step) / Float(Self.warmUp) : Float(steps - step + 1) / Float(steps - Self.warmUp)
-            learn(batch, step: step, rateShare: share, key: key("dropout", step))
+            try learn(batch, step: step, rateShare: share, key: key("dropout", step))
             if step == Self.warmUp {
                 steps = max(step, Int(min(Double(steps), Double(step) * seconds / max(seconds - secondsLeft(), 1e-9))))
             }
@@ -99,25 +92,21 @@ struct FineTuning {
         return step
     }
 
-    private func learn(_ batch: [Example], step: Int, rateShare: Float, key: SeedTree) {
-        var reader = features
-        reader.mostTokens = EncoderFeatures.mostTrainedTokens
-        let rows = batch.map(reader.tokens)
+    private func learn(_ batch: [Example], step: Int, rateShare: Float, key: SeedTree) throws {
+        let shards = try encoder.shards(of: batch, cores: cores)
         let head = head
         let matrix = Tensor(head.weights, shape: head.shape, requiresGradient: true)
         let bias = Tensor(head.biases, shape: [space.width], requiresGradient: true)
-        features.checkpoint.model.pack(on: cores)
         gradients.clear()
         WorkerGroup.with(cores) { workers in
             var generator = key.generator
-            for shard in EncoderFeatures.shards(of: rows, tokens: 1_024) {
+            for shard in shards {
                 let tape = Tape(pool: pool, gradients: gradients, workers: workers)
                 let dropout = { (x: Tensor) in
                     tape.multiply(x, tape.rows((0..<x.rows).map { _ in generator.index(below: masks.rows) }, of: masks))
                 }
-                let vectors = features.vectors(of: rows[shard], on: tape, dropout: dropout)
-                let logits = tape.adding(bias: bias, to: tape.linear(vectors, matrix))
-                let slopes = zip(space.divided(logits.values, among: batch[shard]), batch[shard]).flatMap {
+                let logits = tape.adding(bias: bias, to: tape.linear(shard.vectors(tape, dropout), matrix))
+                let slopes = zip(space.divided(logits.values, among: batch[shard.rows]), batch[shard.rows]).flatMap {
                     space.slopes(of: $0, for: $1, smoothing: Self.labelSmoothing)
                 }
                 tape.backward(from: logits, seed: slopes.map { $0 / Float(batch.count) })
@@ -130,22 +119,5 @@ struct FineTuning {
         _ = optimizer.step(step, gradients: gradients.completed(), settings: adam, cores: cores)
         adam.learningRate = rateShare * headRate
         _ = headOptimizer.step(step, gradients: headGradients, settings: adam, cores: cores)
-    }
-}
-
-extension FineTuning.Settings {
-    /// The settings for so many training rows.
-    init(for features: EncoderFeatures, kind: Target.Kind, rows: Int) {
-        // The rates are those of MiniLM-L6, with 10.6 million weights in its layers; larger encoders need lower ones.
-        let plan: (rate: Float, passes: Int) =
-            switch kind {
-            case .label: (1.3e-4, 4)
-            case .labelSet, .score: (1.5e-4, 3)
-            case .entities: (3.5e-4, 6)
-            case .passage: (5e-5, 2)
-            }
-        rate = plan.rate * (10.6e6 / Float(features.checkpoint.model.parameters.count)).squareRoot()
-        batch = kind == .passage ? 8 : kind == .entities || rows < 2_000 ? 16 : 32
-        mostSteps = max(plan.passes * rows / batch, kind == .entities ? 200 : 60)
     }
 }

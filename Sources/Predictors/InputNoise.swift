@@ -29,7 +29,9 @@ struct InputNoise {
             let texts: [String] = example.texts.map {
                 Self.shortened($0, by: &generator).split(separator: " ").joined(separator: " ")
             }
-            return Example(texts: texts, target: example.target, kind: .label)
+            var varied = Example(texts: texts, target: example.target, kind: .label)
+            varied.images = example.images
+            return varied
         }
         var text = ""
         var spans: [Target.Span] = []

@@ -7,7 +7,7 @@ import Tensors
 
 /// One of the models whose logits a predictor adds.
 ///
-/// A new learner conforms in its own file, and gets a line in `MemberFolder.types`. Only `EncoderWithHead` needs `input`,
+/// A new learner conforms in its own file, and gets a line in `MemberFolder.types`. Only an `EncoderMember` needs `input`,
 /// `roundedArithmetic` and `in8Bits`.
 protocol Member: Sendable {
     /// The logits of each row, the rows of which a model has read only a part, and each row's embedding if it has one.
@@ -99,6 +99,7 @@ enum MemberFolder {
         WordModel.self,
         WordNetwork.self,
         EncoderWithHead.self,
+        ImageEncoderWithHead.self,
     ]
 
     static let checksumFile = "SHA256SUMS"

@@ -24,6 +24,8 @@ struct OutputSpace: Sendable, Hashable, Codable {
     let transitions: TagTransitions?
     /// True if labels and scores rest on the whole text; the predictors of earlier releases read only its beginning.
     let readsWholeTexts: Bool?
+    /// True if training rows have shown images; else nil.
+    let readsImages: Bool?
 
     /// The space of a job with so many labels or types.
     init(_ kind: Target.Kind, names: [String], training examples: [Example]) {
@@ -32,6 +34,7 @@ struct OutputSpace: Sendable, Hashable, Codable {
         width = Self.outputNames(kind, names: names).count
         transitions = kind == .entities ? TagTransitions(of: examples, width: width) : nil
         readsWholeTexts = kind == .entities || kind == .passage ? nil : true
+        readsImages = examples.contains { !$0.images.isEmpty } ? true : nil
         allowsEmpty = examples.contains { $0.target == .labels([]) || $0.target == .spans([]) }
         var scores: [Double] = []
         for example in examples {

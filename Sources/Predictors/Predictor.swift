@@ -35,7 +35,8 @@ package struct Predictor: Answering {
             // A program that reads only earlier formats would ignore these parts, and answer differently.
             let isRecent = codec.isRecent || output.readsWholeTexts != nil
             let least = codec.callsTools ? 5 : isRecent ? 4 : output.transitions != nil ? 3 : output.wordDivision != nil ? 2 : 1
-            format = max(least, MemberFolder.format(of: members.map(\.folder)))
+            let leastForImages = output.readsImages == true ? ImageEncoderWithHead.format : 1
+            format = max(least, leastForImages, MemberFolder.format(of: members.map(\.folder)))
             self.name = name
             self.codec = codec
             self.output = output
@@ -57,6 +58,8 @@ package struct Predictor: Answering {
     package var codec: AnswerCodec { card.codec }
     /// Whether it has learned answers that nobody gave.
     package var isSelfTrained: Bool { card.round != nil }
+    /// Whether it has learned from rows with images.
+    package var readsImages: Bool { card.output.readsImages == true }
     package var hasEncoder: Bool { card.members.contains { $0.input != nil } }
 
     /// The kind of each member with the encoder that it started from, such as `fine-tuned encoder e5-small-v2`.
@@ -73,6 +76,7 @@ package struct Predictor: Answering {
             case .sentence?, .similarity?: (entry.folder, "SentenceTransformer")
             case .words?: (entry.folder, "AutoModelForTokenClassification")
             case .passage?: (entry.folder, "AutoModelForQuestionAnswering")
+            case .image?: (entry.folder, "AutoModel")
             }
         }
     }
@@ -122,7 +126,7 @@ package struct Predictor: Answering {
 
     /// Answers prompts; an answer does not depend on the other prompts, or on the number of cores.
     ///
-    /// - Throws: `CancellationError`, or `JobError` if the weights overflow.
+    /// - Throws: `CancellationError`; `JobError` if the weights overflow or an image is unusable; the error of an image's source.
     package func predictions(for prompts: [String]) async throws -> [ModelAnswer] {
         var predictions: [ModelAnswer] = []
         while predictions.count < prompts.count {
@@ -154,6 +158,9 @@ package struct Predictor: Answering {
     private func predict(_ prompts: [String]) throws -> [ModelAnswer] {
         let space = card.output
         let examples = prompts.map { Example(texts: codec.texts(in: $0), target: nil, kind: space.kind, division: space.wordDivision) }
+        guard readsImages || !prompts.contains(where: \.hasImages) else {
+            throw JobError("the prompt has an image, but the \(name.shown) has learned only texts; improve on rows with images")
+        }
         let parts = try members.map { try $0.logits(of: examples, in: space, cores: cores) }
         return try Blend.sum(parts.map(\.rows), weights: card.members.map(\.weight)).enumerated().map { row, logits in
             guard logits.allSatisfy(\.isFinite) else { throw JobError("the weights of the \(name.shown) overflow; export the model again") }
@@ -214,8 +221,9 @@ extension Predictor {
             throw JobError("\(file.path.shown): \(fault.reason); export the model again, or restore a backup")
         }
         let space = card.output
+        let inputs: [TaskHead.Input] = space.inputs(forPairs: true) + (space.readsImages == true ? [.image] : [])
         let membersFit = card.members.allSatisfy { entry in
-            let readsRows = entry.input.map(space.inputs(forPairs: true).contains) ?? (space.kind != .passage)
+            let readsRows = entry.input.map(inputs.contains) ?? (space.kind != .passage)
             return readsRows && entry.folder.allSatisfy { $0.isLetter || $0.isNumber || $0 == "-" }
         }
         guard membersFit, !card.members.isEmpty, space.kind == card.codec.kind, space.width > 0, space.longestAnswer > 0,

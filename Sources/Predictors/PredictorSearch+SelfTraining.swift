@@ -9,9 +9,11 @@ extension PredictorSearch {
     /// The most rows without an answer, and the most words in them, that are used; the graph of neighbours has a quadratic cost.
     static let largestPool = (rows: 20_000, positions: 300_000)
     /// The share of the remaining time in which the first teachers answer the pool; labels gain from a second encoder.
-    private var readingShare: Double { space.kind == .label ? 0.33 : 0.25 }
+    ///
+    /// Images take long to read, and most of their gain comes from the neighbours and the heads, which take seconds.
+    private var readingShare: Double { space.readsImages == true ? 0.8 : space.kind == .label ? 0.33 : 0.25 }
     /// The same if only a part of the pool fits, which leaves a student the time to learn that part and to answer it again.
-    private static let partialShare = 0.15
+    private var partialShare: Double { space.readsImages == true ? readingShare : 0.15 }
     /// The shares of the pool that the heads learn one after another in the first round of labels; students learn the last.
     private static let curriculum = [0.5, 0.65, 0.8, 0.9]
     private static let mostRounds = 6
@@ -85,7 +87,7 @@ extension PredictorSearch {
         var rows = pool.count
         if chosen.isEmpty, let fastest = ranked.min(by: { $0.pace < $1.pace }) {
             chosen = [fastest]
-            rows = affordableRows(at: fastest.pace, share: Self.partialShare)
+            rows = affordableRows(at: fastest.pace, share: partialShare)
         }
         guard rows >= smallestPool else { return nil }
         if rows < unanswered { notes.append("the predictors use \(rows) of \(unanswered) rows without an answer") }
@@ -114,21 +116,24 @@ extension PredictorSearch {
         let lessons = try teachers.lessons(share: Self.curriculum[Self.curriculum.count - 1])
         let rows: [Example] = lessons.flatMap { $0.example.parts(for: space.kind) }
         let answering = Double(teachers.pool.count) * relativeLength(of: teachers.pool) + Double(givenRows)
-        let learning = Double(rows.count) * relativeLength(of: rows) * Self.trainingCost
+        let learning = Double(rows.count) * relativeLength(of: rows)
         func trainingSeconds(at pace: Double) -> Double { secondsLeft(pace: pace) - answering * pace }
         func first(affording passes: Double) -> Leaderboard.Entry? {
-            teachers.entries.first { $0.base != nil && trainingSeconds(at: $0.pace) > passes * learning * $0.pace }
+            teachers.entries.first { entry in
+                guard let encoder = (entry.member as? any EncoderMember)?.encoder else { return false }
+                return trainingSeconds(at: entry.pace) > passes * (learning * encoder.trainingCost) * entry.pace
+            }
         }
-        guard let teacher = first(affording: 1) ?? first(affording: 0.6), let encoder = teacher.member as? EncoderWithHead else {
+        guard let teacher = first(affording: 1) ?? first(affording: 0.6), let start = teacher.member as? any EncoderMember else {
             return nil
         }
         teachers.refitWords(to: lessons, positions: wordPositions)
-        var settings = FineTuning.Settings(for: encoder.features, kind: space.kind, rows: rows.count)
+        var settings = start.encoder.settings(for: space.kind, rows: rows.count)
         settings.mostSteps = max(100, rows.count / settings.batch)
-        let tuning = FineTuning(encoder.features, head: encoder.head, space: space, settings: settings, cores: cores)
+        let tuning = FineTuning(start.encoder, head: start.head, space: space, settings: settings, cores: cores)
         let steps = try tuning.run(on: rows, noise: InputNoise(of: rows), key: key, secondsLeft: { trainingSeconds(at: teacher.pace) })
         if steps == 0 { return nil }
-        let member = EncoderWithHead(tuning.encoder, tuning.head)
+        let member = tuning.member
         let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
         let student = Leaderboard.Entry(member, kind: Self.fineTuned, base: teacher.base, logits: logits, pace: teacher.pace)
         guard !student.hasDiverged else {
@@ -142,7 +147,10 @@ extension PredictorSearch {
     /// The mean length of some rows over that of the held-out rows, on which each pace was measured.
     private func relativeLength(of rows: [Example]) -> Double {
         func mean(_ rows: [Example]) -> Double {
-            let sizes: [Int] = rows.map { row in space.kind == .entities ? row.words.count : row.texts.reduce(0) { $0 + $1.utf8.count } }
+            let sizes: [Int] = rows.map { row in
+                if space.readsImages == true { return row.images.count }
+                return space.kind == .entities ? row.words.count : row.texts.reduce(0) { $0 + $1.utf8.count }
+            }
             return Double(1 + sizes.reduce(0, +)) / Double(max(1, rows.count))
         }
         return mean(rows) / mean(board.examples)

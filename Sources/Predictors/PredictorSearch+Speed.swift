@@ -44,7 +44,9 @@ extension PredictorSearch {
         -> (chosen: Rated, best: Rated, closest: Rated?, note: String?)
     {
         var choice = try QuickestChoice(beside: best, of: try entries(of: best), on: board)
-        let note = choice.chosen.predictor.hasEncoder ? try offerStudents(to: &choice, secondsLeft: secondsLeft) : nil
+        // Students learn from variations of texts, and a network on words would not see the images.
+        let hasStudents = choice.chosen.predictor.hasEncoder && space.readsImages != true
+        let note = hasStudents ? try offerStudents(to: &choice, secondsLeft: secondsLeft) : nil
         return (choice.chosen, choice.best, choice.closest, note)
     }
 

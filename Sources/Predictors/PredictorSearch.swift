@@ -6,28 +6,6 @@ package import TaskLibrary
 package import Tensors
 import Texts
 
-/// A pretrained encoder on this machine.
-package struct EncoderSource: Sendable {
-    package let name: String
-    package let folder: URL
-    /// Its weights and tokenizer, once `read` has read them.
-    private var kept: EncoderCheckpoint?
-
-    package init(name: String, folder: URL) {
-        self.name = name
-        self.folder = folder
-    }
-
-    /// Reads all its files and keeps them, and throws if they are damaged or it cannot learn this kind of job; nil for any kind.
-    package mutating func read(for kind: Target.Kind?) throws { kept = try checkpoint(for: kind) }
-
-    fileprivate func checkpoint(for kind: Target.Kind?) throws -> EncoderCheckpoint {
-        let checkpoint = try kept ?? EncoderCheckpoint(folder: folder)
-        if kind == .entities || kind == .passage { try checkpoint.requireSupport(for: kind == .entities ? .words : .passage) }
-        return checkpoint
-    }
-}
-
 /// The search for a job's best predictor within a time limit: words, then frozen encoders, then fine-tuned ones while they gain.
 ///
 /// If the job has rows without an answer, self-training follows.
@@ -43,16 +21,6 @@ package struct PredictorSearch {
         package let steps: Int?
         /// The round of self-training, 0 for the model before it; nil for other trials.
         package var round: Int?
-    }
-
-    /// A frozen encoder with its head, from which fine-tuning can start.
-    private struct Start {
-        let name: String
-        let features: EncoderFeatures
-        let head: TaskHead
-        let loss: Double
-        /// The seconds that it takes to answer a row.
-        let pace: Double
     }
 
     /// A finished fine-tuning.
@@ -78,7 +46,7 @@ package struct PredictorSearch {
     let space: OutputSpace
     let key: SeedTree
     let cores: Cores
-    private let seconds: Double
+    let seconds: Double
     let elapsed: () -> Double
     let found: (Trial, Predictor?) throws -> Void
     var board: Leaderboard
@@ -86,19 +54,18 @@ package struct PredictorSearch {
     /// The seconds that the model from before self-training takes to answer a row of the final test.
     var reservedPace = 0.0
 
+    /// The folder on whose disk image encoders keep hidden states during the search.
+    package var scratchFolder = FileManager.default.temporaryDirectory
+
     /// Whether a blend may have several encoders, each of which adds to the time of an answer.
     package var blendsEncoders: Bool {
         get { board.blendsEncoders }
         set { board.blendsEncoders = newValue }
     }
 
-    /// The share of the time up to which encoders after the first are tried frozen.
-    private static let frozenShare = 0.33
     /// The share of the time for the given answers if self-training follows; one fine-tuning runs even if it takes longer.
     private static let givenShare = 0.15
     static let fineTuned = "fine-tuned encoder"
-    /// The cost of training on a row, in answers to it.
-    static let trainingCost = 3.3
 
     /// Starts the clock of a search.
     ///
@@ -145,27 +112,18 @@ package struct PredictorSearch {
 
     /// Trains one model after another, and returns notes on all that was left out.
     ///
-    /// - Parameter encoders: The first is always tried, and the others as the time allows.
-    package mutating func run(encoders: [EncoderSource]) throws -> [String] {
+    /// - Parameter encoders: The first for texts and the first for images are always tried, and the others as the time allows.
+    package mutating func run(encoders given: [EncoderSource]) throws -> [String] {
         if examples.isEmpty { return notes }
+        // A text that is the same beside all images tells nothing.
+        let readsTexts = space.readsImages != true || examples.contains { $0.texts != examples[0].texts }
+        let encoders = given.filter { $0.readsImages ? space.readsImages == true : readsTexts }
         let share = encoders.isEmpty && !hasPool ? 0.7 : 0.25
         // Only an encoder can mark an answer in a passage.
-        for learner in MemberFolder.types where space.kind != .passage { try learner.compete(in: &self, deadline: share * seconds) }
-        var starts: [Start] = []
-        for (place, encoder) in encoders.enumerated() where !isSolved && elapsed() < (place == 0 ? 1 : Self.frozenShare) * seconds {
-            let checkpoint: EncoderCheckpoint
-            do {
-                checkpoint = try encoder.checkpoint(for: space.kind)
-            } catch  where place > 0 {
-                notes.append("\(encoder.name) is left out: \(error)")
-                continue
-            }
-            for input in space.inputs(forPairs: examples[0].texts.count > 1) {
-                let name = URL(fileURLWithPath: encoder.name).lastPathComponent + (input == .similarity ? " as bi-encoder" : "")
-                let features = EncoderFeatures(checkpoint: checkpoint, input: input)
-                if let start = try probe(features, name: name, isOptional: place > 0) { starts.append(start) }
-            }
+        for learner in MemberFolder.types where readsTexts && space.kind != .passage {
+            try learner.compete(in: &self, deadline: share * seconds)
         }
+        let starts = try probe(encoders)
         if starts.isEmpty && !encoders.isEmpty && !isSolved {
             notes.append("the time is too short for an encoder to read these rows; give it more --time")
         }
@@ -186,52 +144,6 @@ package struct PredictorSearch {
     /// The texts or words that a model on words learns; with up to 200 outputs they take about a fifth of the time.
     var mostWordPositions: Int { Int(max(2_000, min(300_000, 1_000 * seconds * min(1, 200 / Double(space.width))))) }
 
-    /// Fits a head to a frozen encoder; nil if the time is too short, for an optional one to read all rows.
-    private mutating func probe(_ features: EncoderFeatures, name: String, isOptional: Bool) throws -> Start? {
-        let began = elapsed()
-        let tokens = board.examples.map(features.tokens)
-        let sample = Array(tokens[..<EncoderFeatures.shards(of: tokens, tokens: 512 * cores.count)[0].upperBound])
-        let sampled = elapsed()
-        var vectors = try features.values(of: sample, cores: cores)
-        let meanTokens = Double(tokens.reduce(0) { $0 + $1.count }) / Double(tokens.count)
-        let pace = (elapsed() - sampled) / Double(sample.reduce(0) { $0 + $1.count }) * meanTokens
-        let stored = features.input == .passage ? try features.checkpoint.storedHead(for: .passage, outputs: space.width) : nil
-        // A tagger gains little from a frozen encoder, whose head only has to start the fine-tuning.
-        let rows = stored != nil ? [] : Example.first(of: examples, positions: features.input == .words ? 8_000 : 50_000)
-        let fits = elapsed() + Double(rows.count + tokens.count) * pace <= Self.frozenShare * seconds
-        guard secondsLeft(pace: pace) > Double(min(rows.count, 64)) * pace, fits || !isOptional else { return nil }
-
-        let deadline = elapsed() + 0.8 * secondsLeft(pace: pace)
-        let work = LongWork("reading with \(name)", of: rows.count + tokens.count, "rows", isCountedBelow: false)
-        defer { work.end() }
-        let size = max(16, min(256, Int(4_096 / meanTokens)))
-        var blocks: [(examples: [Example], vectors: [Float])] = []
-        for first in stride(from: 0, to: rows.count, by: size) where first == 0 || elapsed() < deadline {
-            let block = Array(rows[first...].prefix(size))
-            blocks.append((block, try features.values(of: block.map(features.tokens), cores: cores)))
-            work.advance(by: block.count)
-        }
-        if blocks.count * size < rows.count { notes.append("frozen \(name) had time for \(blocks.count * size) of \(rows.count) rows") }
-        let cut = tokens.count(where: \.isTruncated)
-        if cut > 0 && !isOptional {
-            notes.append("\(name) reads only a part of very long rows: \(cut) of \(tokens.count) held-out rows are cut")
-        } else if !isOptional && features.input == .sentence && tokens.contains(where: { $0.count > EncoderFeatures.mostTrainedTokens }) {
-            notes.append(
-                "in fine-tuning, rows of over \(EncoderFeatures.mostTrainedTokens) tokens are cut in the middle; answers read them whole")
-        }
-        vectors += try features.values(of: Array(tokens[sample.count...]), cores: cores)
-        func logits(under head: TaskHead) -> [[Float]] { space.divided(head.logits(of: vectors), among: board.examples) }
-        let head =
-            try stored
-            ?? LinearProbe(blocks, width: features.width, space: space, cores: cores).head(isLate: { secondsLeft(pace: 0) <= 0 }) {
-                try board.loss(of: logits(under: $0))
-            }
-        let validated = logits(under: head)
-        let entry = Leaderboard.Entry(EncoderWithHead(features, head), kind: "frozen encoder", base: name, logits: validated, pace: pace)
-        try enter(entry, began: began)
-        return Start(name: name, features: features, head: head, loss: try board.loss(of: validated), pace: pace)
-    }
-
     /// Fine-tunes the best frozen encoder that has time for enough passes, or else the fastest, and then others until two bring no gain.
     private mutating func fineTune(_ frozen: [Start]) throws -> [Run] {
         var starts = frozen.sorted { $0.loss < $1.loss }
@@ -241,13 +153,15 @@ package struct PredictorSearch {
             let affordable = starts.map(affordableRows)
             let leastRows: Double = (isFirst ? 2 : 1.5) * Double(examples.count)
             let enough = starts.indices.first { index in
-                affordable[index] >= leastRows && !delaysSelfTraining(starts[index].features, pace: starts[index].pace)
+                affordable[index] >= leastRows && !delaysSelfTraining(starts[index].encoder, pace: starts[index].pace)
             }
+            // Reading the images without a label takes long, and teaches more than any fine-tuning on a few.
+            if enough == nil && space.readsImages == true && hasPool { break }
             guard let index = enough ?? (isFirst ? starts.firstIndex { $0.pace <= 1.3 * fastest } : nil) else { break }
             // The time goes to self-training, which takes at most two encoders.
             if hasPool && !isFirst && (runs.count > 1 || elapsed() > Self.givenShare * seconds) { break }
             let start = starts.remove(at: index)
-            var settings = FineTuning.Settings(for: start.features, kind: space.kind, rows: examples.count)
+            var settings = start.encoder.settings(for: space.kind, rows: examples.count)
             // With a rate that decays to zero, twice the steps move the weights about as far as that checkpoint's did.
             if let steps = runs.compactMap(\.overfitsAfter).min() { settings.mostSteps = min(settings.mostSteps, 2 * steps) }
             guard affordable[index] >= Double(2 * FineTuning.warmUp * settings.batch) else {
@@ -260,11 +174,11 @@ package struct PredictorSearch {
     }
 
     /// Whether a fine-tuning on few given labels would take time in which the rows without a label teach more.
-    func delaysSelfTraining(_ features: EncoderFeatures, pace: Double) -> Bool {
+    func delaysSelfTraining(_ encoder: any TunableEncoder, pace: Double) -> Bool {
         guard space.kind == .label, hasPool, pool.count >= 4 * givenRows else { return false }
-        let settings = FineTuning.Settings(for: features, kind: space.kind, rows: examples.count)
+        let settings = encoder.settings(for: space.kind, rows: examples.count)
         let rows = Double(settings.mostSteps * settings.batch)
-        return elapsed() + rows * Self.trainingCost * pace > Self.givenShare * seconds
+        return elapsed() + rows * encoder.trainingCost * pace > Self.givenShare * seconds
     }
 
     /// Repeats the best fine-tuning with up to three times its steps, since small files need many passes (arXiv:2006.04884).
@@ -278,16 +192,18 @@ package struct PredictorSearch {
     }
 
     /// The rows that fine-tuning can learn in the time that is left, with repetitions.
-    private func affordableRows(from start: Start) -> Double { secondsLeft(pace: start.pace) / max(Self.trainingCost * start.pace, 1e-9) }
+    private func affordableRows(from start: Start) -> Double {
+        secondsLeft(pace: start.pace) / max(start.encoder.trainingCost * start.pace, 1e-9)
+    }
 
     private mutating func fineTune(_ start: Start, named name: String, settings: FineTuning.Settings) throws -> Run {
         let began = elapsed()
         let before = board.best?.loss ?? .infinity
-        let tuning = FineTuning(start.features, head: start.head, space: space, settings: settings, cores: cores)
+        let tuning = FineTuning(start.encoder, head: start.head, space: space, settings: settings, cores: cores)
         let kind = Self.fineTuned
         var stopping = EarlyStopping()
         func validate(afterSteps steps: Int) throws -> Bool {
-            let member = EncoderWithHead(tuning.encoder, tuning.head)
+            let member = tuning.member
             let logits = try member.logits(of: board.examples, in: space, cores: cores).rows
             let entry = Leaderboard.Entry(member, kind: kind, base: name, logits: logits, pace: start.pace)
             if !entry.hasDiverged { try stopping.add(entry, afterSteps: steps, on: board) }

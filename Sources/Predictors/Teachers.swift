@@ -44,21 +44,21 @@ struct Teachers {
         let work = LongWork("answering the rows without an answer", of: pool.count, "rows", isCountedBelow: false)
         defer { work.end() }
         teachers.removeAll { $0.entry.base == entry.base }
-        guard space.kind == .label, let encoder = entry.member as? EncoderWithHead else {
+        guard space.kind == .label, let member = entry.member as? any EncoderMember else {
             let logits: [[Float]] = try Self.blocks(of: pool).flatMap { block in
                 defer { work.advance(by: block.count) }
                 return try entry.member.logits(of: block, in: space, cores: cores).rows
             }
             return teachers.append(Teacher(entry: entry, logits: logits))
         }
-        let features = encoder.features
+        let encoder = member.encoder
         let rows = given + pool + heldOut
         var vectors: [Float] = []
         for block in Self.blocks(of: rows) {
-            vectors += try features.values(of: block.map(features.tokens), cores: cores)
-            work.reach(pool.count * (vectors.count / features.width) / rows.count)
+            vectors += try encoder.embeddings(of: block, cores: cores)
+            work.reach(pool.count * (vectors.count / encoder.width) / rows.count)
         }
-        teachers.append(Teacher(entry: entry, logits: logits(of: vectors, under: encoder.head).pool, vectors: vectors))
+        teachers.append(Teacher(entry: entry, logits: logits(of: vectors, under: member.head).pool, vectors: vectors))
         graph = nil
     }
 
@@ -93,8 +93,8 @@ struct Teachers {
     /// Fits a new head of labels to each encoder's vectors.
     mutating func refitHeads(to lessons: [Lesson], isLate: () -> Bool) throws {
         for (index, teacher) in teachers.enumerated() {
-            guard let features = (teacher.entry.member as? EncoderWithHead)?.features else { continue }
-            let width = features.width
+            guard let encoder = (teacher.entry.member as? any EncoderMember)?.encoder else { continue }
+            let width = encoder.width
             let blocks: [(examples: [Example], vectors: [Float])] = Self.blocks(of: lessons).map { block in
                 (block.map(\.example), block.flatMap { teacher.vectors[($0.row * width)..<(($0.row + 1) * width)] })
             }
@@ -105,7 +105,7 @@ struct Teachers {
             let found = logits(of: teacher.vectors, under: head)
             let old = teacher.entry
             let entry = Leaderboard.Entry(
-                EncoderWithHead(features, head), kind: old.kind, base: old.base, logits: found.heldOut, pace: old.pace)
+                encoder.member(under: head), kind: old.kind, base: old.base, logits: found.heldOut, pace: old.pace)
             teachers[index] = Teacher(entry: entry, logits: found.pool, vectors: teacher.vectors)
         }
     }

@@ -58,7 +58,7 @@ struct PredictorSearchTests {
             let tuning = FineTuning(features, head: head, space: space, settings: settings, cores: Cores(count))
             let steps = try tuning.run(on: examples, key: SeedTree(root: 1)) { 1 }
             #expect(steps == 150)
-            return EncoderWithHead(tuning.encoder, tuning.head)
+            return tuning.member
         }
         let after = try logits(of: tuned[0])
         #expect(try space.loss(of: after, for: examples) < 0.7 * space.loss(of: logits(of: EncoderWithHead(features, head)), for: examples))

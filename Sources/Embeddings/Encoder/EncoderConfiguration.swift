@@ -66,15 +66,19 @@ package struct EncoderConfiguration: Sendable, Hashable {
         lowercases = false
     }
 
-    /// Throws if a folder holds a supported language model; the caller reports any other fault of the folder.
-    private static func refuseLanguageModel(in folder: URL) throws(EncoderError) {
+    /// The `model_type` of a folder's `config.json`; nil if it cannot be read, which the caller reports later.
+    static func modelType(in folder: URL) -> String? {
         struct Kind: Decodable {
             let type: String
 
             enum CodingKeys: String, CodingKey { case type = "model_type" }
         }
-        let file = folder.appendingPathComponent("config.json")
-        guard let type = (try? ConfigurationDocument.load(Kind.self, from: file, in: folder))?.type else { return }
+        return (try? ConfigurationDocument.load(Kind.self, from: folder.appendingPathComponent("config.json"), in: folder))?.type
+    }
+
+    /// Throws if a folder holds a supported language model; the caller reports any other fault of the folder.
+    private static func refuseLanguageModel(in folder: URL) throws(EncoderError) {
+        guard let type = modelType(in: folder) else { return }
         // A model that also reads images is supported by its part for text.
         guard ModelConfiguration.supportedModelTypes.contains(where: { $0 == type || $0 == type + "_text" }) else { return }
         throw EncoderError(

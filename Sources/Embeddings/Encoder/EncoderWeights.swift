@@ -13,20 +13,23 @@ struct EncoderWeights {
     var arrays: [(array: ParameterSpecification, owner: Parameters)] { sets.flatMap { owner in owner.specifications.map { ($0, owner) } } }
 
     /// Throws unless a file has all these arrays in their shapes; it must be called before memory is allocated for them.
-    static func check(_ arrays: [ParameterSpecification], in file: SafetensorsFile, storedName: (String) -> String) throws {
+    static func check(
+        _ arrays: [ParameterSpecification], in file: SafetensorsFile, example: String = EncoderError.example, storedName: (String) -> String
+    ) throws {
         for array in arrays {
             let shape = try file.info(storedName(array.name)).shape
             guard shape == array.shape else {
-                throw EncoderError(file.name, "\(array.name) has the shape \(shape.prefix(8)), but config.json implies \(array.shape)")
+                let reason = "\(array.name) has the shape \(shape.prefix(8)), but config.json implies \(array.shape)"
+                throw EncoderError(file.name, reason, example: example)
             }
         }
     }
 
     /// Reads all arrays from a file that has passed `check`.
-    func read(from file: SafetensorsFile, storedName: (String) -> String) throws {
+    func read(from file: SafetensorsFile, example: String = EncoderError.example, storedName: (String) -> String) throws {
         for (array, owner) in arrays {
             let isFinite = try owner.write(array.name) { start, piece in try file.read(storedName(array.name), from: start, into: &piece) }
-            guard isFinite else { throw EncoderError(file.name, "\(array.name) holds NaN or infinity") }
+            guard isFinite else { throw EncoderError(file.name, "\(array.name) holds NaN or infinity", example: example) }
             owner.didChange()
         }
     }

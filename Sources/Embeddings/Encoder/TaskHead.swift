@@ -13,11 +13,13 @@ package struct TaskHead: Sendable, Hashable {
         case words
         /// The sequence's first token twice, and each word's first and last, as for `AutoModelForQuestionAnswering`.
         case passage
+        /// The mean of the unit vectors of a row's images; the layer is in a folder beside the encoder's files.
+        case image
 
         /// The length of such a vector if hidden states have this width.
         package func width(forHidden width: Int) -> Int { self == .similarity ? width + 1 : width }
 
-        fileprivate var isModule: Bool { self == .sentence || self == .similarity }
+        fileprivate var isModule: Bool { self != .words && self != .passage }
         fileprivate var layerName: String { isModule ? "linear" : self == .words ? "classifier" : "qa_outputs" }
 
         fileprivate func file(in folder: URL) -> URL {
@@ -34,6 +36,33 @@ package struct TaskHead: Sendable, Hashable {
     package init(weights: [Float], biases: [Float]) {
         self.weights = weights
         self.biases = biases
+    }
+
+    /// Reads the head in an encoder's folder; nil if the weights have none for this input.
+    package init?(storedIn folder: URL, for input: Input, outputs: Int, width: Int) throws {
+        let file = try SafetensorsFile(input.file(in: folder))
+        guard file.tensorNames.contains(input.layerName + ".weight") else { return nil }
+        self.init(weights: try file.floats(input.layerName + ".weight"), biases: try file.floats(input.layerName + ".bias"))
+        guard biases.count == outputs, weights.count == outputs * width, (weights + biases).allSatisfy(\.isFinite) else {
+            let example = input == .image ? EncoderError.imageExample : EncoderError.example
+            throw EncoderError(file.name, "\(input.layerName) is not a finite layer with \(outputs) outputs", example: example)
+        }
+    }
+
+    /// Writes the layer as a module `Dense` of sentence-transformers, into a folder of its own within an encoder's.
+    func saveAsModule(in folder: URL) throws {
+        let own = folder.appending(path: EncoderConfiguration.headFolder)
+        let dense: [String: Any] = [
+            "in_features": shape[1], "out_features": shape[0], "bias": true, "activation_function": "torch.nn.modules.linear.Identity",
+        ]
+        try FileManager.default.createDirectory(at: own, withIntermediateDirectories: true)
+        try JSONSerialization.data(withJSONObject: dense, options: [.sortedKeys, .prettyPrinted])
+            .write(to: own.appending(path: "config.json"), options: .atomic)
+        try SafetensorsWriter.write(tensors: arrays(for: .sentence), metadata: ["format": "pt"], to: Input.sentence.file(in: folder))
+    }
+
+    fileprivate func arrays(for input: Input) -> [(name: String, shape: [Int], floats: [Float])] {
+        [(input.layerName + ".weight", shape, weights), (input.layerName + ".bias", [biases.count], biases)]
     }
 }
 
@@ -52,13 +81,7 @@ extension EncoderCheckpoint {
 
     /// The head in the encoder's folder; nil if the weights have none for this input.
     package func storedHead(for input: TaskHead.Input, outputs: Int) throws -> TaskHead? {
-        let file = try SafetensorsFile(input.file(in: folder))
-        guard file.tensorNames.contains(input.layerName + ".weight") else { return nil }
-        let head = TaskHead(weights: try file.floats(input.layerName + ".weight"), biases: try file.floats(input.layerName + ".bias"))
-        guard head.biases.count == outputs, head.weights.count == outputs * input.width(forHidden: model.width),
-            (head.weights + head.biases).allSatisfy(\.isFinite)
-        else { throw EncoderError(file.name, "\(input.layerName) is not a finite layer with \(outputs) outputs") }
-        return head
+        try TaskHead(storedIn: folder, for: input, outputs: outputs, width: input.width(forHidden: model.width))
     }
 
     /// Writes the encoder with a head, whose outputs have these names.
@@ -90,15 +113,9 @@ extension EncoderCheckpoint {
         try write(json: pooling, to: EncoderConfiguration.poolingFolder + "/config.json")
         try write(json: text, to: "sentence_bert_config.json")
 
-        let arrays = [(input.layerName + ".weight", head.shape, head.weights), (input.layerName + ".bias", [names.count], head.biases)]
-        try model.write(to: destination.appending(path: SafetensorsCollection.fileName), head: input.isModule ? [] : arrays)
-        guard input.isModule else { return }
-        let dense: [String: Any] = [
-            "in_features": head.shape[1], "out_features": names.count, "bias": true,
-            "activation_function": "torch.nn.modules.linear.Identity",
-        ]
-        try write(json: dense, to: EncoderConfiguration.headFolder + "/config.json")
-        try SafetensorsWriter.write(tensors: arrays, metadata: ["format": "pt"], to: input.file(in: destination))
+        let arrays = input.isModule ? [] : head.arrays(for: input)
+        try model.write(to: destination.appending(path: SafetensorsCollection.fileName), head: arrays)
+        if input.isModule { try head.saveAsModule(in: destination) }
     }
 
     /// The fields of `config.json`, with the class and the labels of a head.

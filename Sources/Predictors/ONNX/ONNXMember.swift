@@ -91,6 +91,8 @@ struct ONNXMember {
             logits = headed(
                 graph.node("Concat", product, graph.node("ReduceSum", product, graph.integers([1])), with: ["axis": .integer(1)]))
             axes = ["pairs"]
+        case .image:
+            preconditionFailure("an encoder of texts reads no images")
         }
         self.graph = graph
         reading = Reading(

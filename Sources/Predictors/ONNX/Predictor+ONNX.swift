@@ -35,6 +35,7 @@ extension Predictor {
     /// - Throws: `JobError` if the module could not read these rows or a graph is too large; `CancellationError`; the errors of files.
     package func writeONNX(reading columns: JobColumns, inputColumns: [String], to folder: URL, mostBytes: Int = Int(Int32.max)) throws {
         precondition(roundedArithmetic == nil, "the graphs would not round as this predictor does")
+        if readsImages { throw Self.imagesInONNX }
         if columns.isFlat == true {
             throw JobError(
                 "this predictor reads rows as releases before conversations did, which an ONNX export cannot; improve again from scratch")
