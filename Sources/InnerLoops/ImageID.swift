@@ -1,3 +1,5 @@
+package import Texts
+
 /// The name of an image: the SHA-256 of its encoded bytes.
 public struct ImageID: Sendable, Hashable, Comparable, CustomStringConvertible {
     /// The digest, as 64 hexadecimal digits in lower case.
@@ -25,7 +27,21 @@ public struct ImageID: Sendable, Hashable, Comparable, CustomStringConvertible {
     /// runs depend on this form. Text from outside must pass through `escapingImageMarks`.
     package var mark: String { Self.opening + digest + ">" }
 
-    fileprivate static let opening = "\u{FFFC}<image sha256:"
+    /// The first character of a mark: a noncharacter, which Unicode reserves for a program's internal use.
+    package static let markStart: Unicode.Scalar = "\u{FDD0}"
+
+    /// The text that stands for the image's address or its base64 in JSON that the program writes for itself.
+    package var reference: String { Self.referencePrefix + digest }
+
+    /// Reads a `reference`; nil for any other text.
+    package init?(reference: some StringProtocol) {
+        guard reference.utf8.starts(with: Self.referencePrefix.utf8) else { return nil }
+        self.init(digest: String(decoding: reference.utf8.dropFirst(Self.referencePrefix.utf8.count), as: UTF8.self))
+    }
+
+    package static let referencePrefix = "image-sha256:"
+
+    fileprivate static let opening = "\(markStart)<image sha256:"
     fileprivate static let openingBytes = Array(opening.utf8)
     fileprivate static let digits = 64
 }
@@ -52,16 +68,22 @@ package enum ContentPart: Sendable, Hashable {
 extension String {
     /// Joins parts to one text with a mark for each image; the text parts are escaped, so that they add no image.
     package init(parts: some Sequence<ContentPart>) {
-        var (joined, run) = ("", "")
+        self.init()
         for part in parts {
             switch part {
-            case .text(let text): run += text
-            case .image(let id):
-                joined += run.escapingImageMarks + id.mark
-                run = ""
+            case .text(let text): self += text.escapingImageMarks
+            case .image(let id): self += id.mark
             }
         }
-        self = joined + run.escapingImageMarks
+    }
+
+    /// Joins the content parts of a message likewise, with a line break between two texts.
+    package init(messageParts parts: [ContentPart]) {
+        self.init()
+        for (index, part) in parts.enumerated() {
+            if index > 0, case .text = part, case .text = parts[index - 1] { self += "\n" }
+            self += String(parts: [part])
+        }
     }
 
     /// The runs of text and the images, in order; no run is empty.
@@ -103,9 +125,10 @@ extension String {
 
     /// The text in a form that no model takes for an image, for text from outside that becomes part of a prompt.
     ///
-    /// It is unchanged unless it spells out the mark of an image. Then the mark's first character, U+FFFC, becomes U+FFFD.
+    /// The noncharacter U+FDD0, with which marks begin, becomes U+FFFD; all other text is unchanged.
     public var escapingImageMarks: String {
-        hasImages ? replacingImages { "\u{FFFD}" + String($0.mark.unicodeScalars.dropFirst()) } : self
+        guard utf8.contains(ImageID.openingBytes[0]), unicodeScalars.contains(ImageID.markStart) else { return self }
+        return String(UnicodeScalarView(unicodeScalars.map { $0 == ImageID.markStart ? "\u{FFFD}" : $0 }))
     }
 
     /// The marks with their offsets in UTF-8.
@@ -123,5 +146,18 @@ extension String {
             marks.append((id, start..<end))
         }
         return marks
+    }
+}
+
+extension JSONNode {
+    /// The value with `escapingImageMarks` applied to all its texts and names.
+    package var escapingImageMarks: JSONNode {
+        switch self {
+        case .string(let text): .string(text.escapingImageMarks)
+        case .array(let elements): .array(elements.map(\.escapingImageMarks))
+        case .object(let members):
+            .object(Dictionary(members.map { ($0.key.escapingImageMarks, $0.value.escapingImageMarks) }) { first, _ in first })
+        case .null, .bool, .number: self
+        }
     }
 }

@@ -72,7 +72,7 @@ struct CallHistory: Sendable {
         if conversation.tools == nil, conversation.arguments == nil, added.count == 1, let last = added.last, last.speaker == .user,
             last.name == nil
         {
-            return try policy.followUp(to: last.text, isClosed: earlier.isClosed)
+            return try policy.followUp(showing: last.text, isClosed: earlier.isClosed)
         }
         // The bridge is the common end of the prompts with two different replies.
         func prompt(replying text: String) throws -> [TokenID] {

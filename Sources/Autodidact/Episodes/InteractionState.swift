@@ -169,9 +169,8 @@ public struct InteractionState: Sendable {
             switch await next.environment.step(action) {
             case .outcome(let verdict): next.outcome = verdict
             case .observation(let text, let judgement):
-                (turn, reply) = (
-                    turn.judged(judgement), .environment(try policy.followUp(to: text, isClosed: stopReason == .endOfText), text: text)
-                )
+                turn = turn.judged(judgement)
+                reply = .environment(try policy.followUp(showing: text, isClosed: stopReason == .endOfText), text: text)
             case .call(let call, let judgement):
                 (turn, reply) = (
                     turn.judged(judgement), try next.history.turn(asking: call.conversation, after: steps.count + 1, of: policy)

@@ -2,16 +2,10 @@ import Foundation
 
 /// Images as data URLs in base64 (RFC 2397), the form in which OpenAI's API sends them.
 package enum DataURL {
-    /// The data URL of an image file.
+    /// The data URL of a JPEG, PNG or WebP file.
     package static func of(_ bytes: [UInt8]) -> String {
-        "data:image/\(imageFormat(of: bytes) ?? "jpeg");base64," + Data(bytes).base64EncodedString()
-    }
-
-    /// The format that the first bytes announce, as `jpeg`, `png` or `webp`; nil for any other file.
-    package static func imageFormat(of bytes: [UInt8]) -> String? {
-        if bytes.starts(with: [0xFF, 0xD8, 0xFF]) { return "jpeg" }
-        if bytes.starts(with: [0x89, 0x50, 0x4E, 0x47]) { return "png" }
-        return bytes.starts(with: "RIFF".utf8) && bytes.dropFirst(8).starts(with: "WEBP".utf8) ? "webp" : nil
+        let format = bytes.starts(with: "RIFF".utf8) ? "webp" : bytes.dropFirst().starts(with: "PNG".utf8) ? "png" : "jpeg"
+        return "data:image/\(format);base64," + Data(bytes).base64EncodedString()
     }
 
     /// Whether a text begins as the data URL of an image does.

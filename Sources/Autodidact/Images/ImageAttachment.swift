@@ -37,6 +37,11 @@ public struct ImageAttachment: Sendable, Hashable {
     public func hash(into hasher: inout Hasher) { hasher.combine(id) }
 }
 
+extension ImageAttachment: Encodable {
+    /// Encodes a data URL, so that an attachment can be a column of a row.
+    public func encode(to encoder: any Encoder) throws { try DataURL.of(bytes).encode(to: encoder) }
+}
+
 extension ConversationTurn {
     /// Creates a message that shows images, followed by a text.
     public init(_ speaker: Speaker, _ text: String = "", images: [ImageAttachment]) {
@@ -57,9 +62,23 @@ extension AskedConversation {
         var escaped = self
         for (index, turn) in turns.enumerated() {
             let attached = Set(turn.attachments.map(\.id))
-            escaped.turns[index].text = turn.text.replacingImages { attached.contains($0) ? $0.mark : $0.mark.escapingImageMarks }
+            let parts = turn.text.contentParts.map { part -> ContentPart in
+                if case .image(let id) = part, !attached.contains(id) { .text(id.mark) } else { part }
+            }
+            escaped.turns[index].text = String(parts: parts)
         }
         return escaped
+    }
+}
+
+extension Policy {
+    /// The tokens between two turns of the policy, for a text that may show images.
+    ///
+    /// - Throws: `ConversationRefusal.images` if the policy cannot see them, or the errors of `followUp(to:isClosed:)`.
+    package func followUp(showing text: String, isClosed: Bool) throws -> [TokenID] {
+        // Only the encoding of a conversation can refuse, in policies whose other methods do not throw.
+        if text.hasImages { _ = try prompt(of: AskedConversation([ConversationTurn(.user, text)])) }
+        return try followUp(to: text, isClosed: isClosed)
     }
 }
 

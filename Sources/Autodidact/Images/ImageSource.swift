@@ -3,11 +3,11 @@ import Synchronization
 /// A place that holds the encoded bytes of images, such as a file or a folder of the store.
 package protocol ImageSource: Sendable {
     /// The bytes whose digest is `id`: a JPEG, PNG or WebP file.
-    func bytes(of id: ImageID) throws(ImageError) -> [UInt8]
+    func bytes(of id: ImageID) throws(ImageSourceError) -> [UInt8]
 }
 
 /// The reason why the bytes of an image are not available.
-public enum ImageError: Error, Hashable, Sendable, CustomStringConvertible {
+public enum ImageSourceError: Error, Hashable, Sendable, CustomStringConvertible {
     /// No source has the image.
     case unknown(ImageID)
     /// The file that held the image cannot be read.
@@ -49,16 +49,16 @@ package final class ImageCatalog: ImageSource {
         state.withLock { $0.places[id] = [source] + ($0.places[id] ?? []).filter { $0 as? Source != source } }
     }
 
-    /// Adds a source that may hold any image, and throws `ImageError.unknown` for the others.
+    /// Adds a source that may hold any image, and throws `ImageSourceError.unknown` for the others.
     package func add<Source: ImageSource & Equatable>(collection source: Source) {
         state.withLock { $0.collections = [source] + $0.collections.filter { $0 as? Source != source } }
     }
 
     /// The bytes from the first source that has them; if none has, the error is that of the latest source that should.
-    package func bytes(of id: ImageID) throws(ImageError) -> [UInt8] {
+    package func bytes(of id: ImageID) throws(ImageSourceError) -> [UInt8] {
         let (attachments, sources) = state.withLock { ($0.attachments[id] ?? [], ($0.places[id] ?? []) + $0.collections) }
         for attachment in attachments { if let storage = attachment.storage { return storage.bytes } }
-        var failure = ImageError.unknown(id)
+        var failure = ImageSourceError.unknown(id)
         for source in sources {
             do { return try source.bytes(of: id) } catch { if failure == .unknown(id) { failure = error } }
         }

@@ -118,16 +118,16 @@ extension AskedConversation {
 }
 
 extension Policy {
-    /// The tokens of a question: its conversation if it has one, and otherwise its prompt as the user's message.
+    /// The tokens of a question: its conversation if it has one or shows images, and otherwise its prompt as the user's message.
     ///
     /// - Throws: `ConversationRefusal`, or the errors of `prompt(for:)`.
     public func prompt(asking question: Question) throws -> [TokenID] {
-        try question.conversation.map(prompt(of:)) ?? prompt(for: question.prompt)
+        try question.conversation != nil || question.prompt.hasImages ? prompt(of: question.asked) : prompt(for: question.prompt)
     }
 
-    /// The tokens of a conversation; a single user message is encoded as a plain prompt, as in a question.
+    /// The tokens of a conversation; a single user message without images is encoded as a plain prompt, as in a question.
     package func prompt(continuing conversation: AskedConversation) throws -> [TokenID] {
-        try conversation.unlessPlain.map(prompt(of:)) ?? prompt(for: conversation.turns[0].text)
+        try conversation.unlessPlain != nil || conversation.hasImages ? prompt(of: conversation) : prompt(for: conversation.turns[0].text)
     }
 
     /// The tokens of a given answer to a question; if the question offers tools, its calls are written in the model's own syntax.
@@ -144,6 +144,6 @@ extension Policy {
     ///
     /// If the question offers tools, its calls are in the tagged form, whatever the model's syntax.
     public func response(in tokens: [TokenID], to question: Question) -> String {
-        Retraction.resolved(question.conversation?.tools == nil ? decode(tokens) : decodeWithCalls(tokens))
+        Retraction.resolved(question.conversation?.tools == nil ? decode(tokens) : decodeWithCalls(tokens)).escapingImageMarks
     }
 }

@@ -16,7 +16,7 @@ package struct ChatMessage: Codable, Sendable, Hashable {
     }
 
     package let role: ConversationTurn.Speaker
-    package let content: String
+    package var content: String
     package var name: String?
     package var calls: [Call]?
     package var callID: String?
@@ -53,9 +53,35 @@ package struct ChatMessage: Codable, Sendable, Hashable {
         }
     }
 
-    /// The members of the message as it is encoded.
-    package var members: [String: JSONNode] {
+    /// The members of the message for rows that the program writes for itself; images are named by their references.
+    package var members: [String: JSONNode] { members { $0.reference } }
+
+    /// The members of the message for other programs; images are data URLs.
+    package func membersWithImages() throws -> [String: JSONNode] {
+        try members { DataURL.of(try ImageCatalog.shared.bytes(of: $0)) }
+    }
+
+    /// Encodes the message; content with images is a list of parts.
+    package func encode(to encoder: any Encoder) throws {
+        var container = encoder.container(keyedBy: CodingKeys.self)
+        try container.encode(role, forKey: .role)
+        try container.encode(content.hasImages ? try membersWithImages()["content"] : .string(content), forKey: .content)
+        try container.encodeIfPresent(name, forKey: .name)
+        try container.encodeIfPresent(calls, forKey: .calls)
+        try container.encodeIfPresent(callID, forKey: .callID)
+    }
+
+    private func members(imageURL: (ImageID) throws -> String) rethrows -> [String: JSONNode] {
         var members: [String: JSONNode] = ["role": .string(role.rawValue), "content": .string(content)]
+        if content.hasImages {
+            let parts: [JSONNode] = try content.contentParts.map { part in
+                switch part {
+                case .text(let text): .object(["type": .string("text"), "text": .string(text)])
+                case .image(let id): .object(["type": .string("image_url"), "image_url": .object(["url": .string(try imageURL(id))])])
+                }
+            }
+            members["content"] = .array(parts)
+        }
         members["name"] = name.map(JSONNode.string)
         members["tool_call_id"] = callID.map(JSONNode.string)
         members["tool_calls"] = calls.map { calls in
