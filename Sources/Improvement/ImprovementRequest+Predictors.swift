@@ -40,6 +40,14 @@ extension ImprovementRequest {
         return request
     }
 
+    /// The request with predictors alone if they can learn a job with images, which the default language models cannot see.
+    func resolvingMeans(for job: Job) -> ImprovementRequest {
+        guard job.header.hasImages, by == nil, languageModelOption == nil, contestedCodec(of: job) != nil else { return self }
+        var request = self
+        request.by = .encoder
+        return request
+    }
+
     /// The predictor that answers for the continued result; nil if there is none.
     func earlierWinner(in environment: RunEnvironment) throws -> Winner? {
         guard let fromWinner else { return nil }
@@ -84,7 +92,8 @@ extension ImprovementRequest {
     func fetchEncoders(for job: Job, environment: RunEnvironment, pausing watch: inout Stopwatch) async throws -> [EncoderSource] {
         guard let codec = contestedCodec(of: job) else { return [] }
         let before = watch.seconds
-        let encoders = try await environment.encoders(for: job, codec: codec, named: embeddings, onlyFirst: needsFastAnswers(to: job))
+        let encoders = try await environment.encoders(
+            for: job, codec: codec, named: embeddings, seconds: seconds, onlyFirst: needsFastAnswers(to: job))
         watch = Stopwatch(clock: environment.world.clock, from: before)
         return encoders
     }

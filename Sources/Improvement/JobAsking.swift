@@ -41,7 +41,11 @@ struct JobAsking {
         _ = try file?.answers()
         (self.request, self.environment) = (request, environment)
         let spent = watch.seconds
-        encoder = try await LabelEncoder(named: name, environment: environment)
+        if job.header.hasImages {
+            encoder = try await LabelEncoder(ofImages: request.embeddings, environment: environment)
+        } else {
+            encoder = try await LabelEncoder(named: name, environment: environment)
+        }
         watch = Stopwatch(clock: environment.world.clock, from: spent)
     }
 

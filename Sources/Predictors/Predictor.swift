@@ -126,7 +126,8 @@ package struct Predictor: Answering {
 
     /// Answers prompts; an answer does not depend on the other prompts, or on the number of cores.
     ///
-    /// - Throws: `CancellationError`; `JobError` if the weights overflow or an image is unusable; the error of an image's source.
+    /// - Throws: `CancellationError`; `JobError` if the weights overflow or an image is damaged; `ImageSourceError`;
+    ///   `ConversationRefusal` for an image if the predictor has learned only texts.
     package func predictions(for prompts: [String]) async throws -> [ModelAnswer] {
         var predictions: [ModelAnswer] = []
         while predictions.count < prompts.count {
@@ -159,7 +160,7 @@ package struct Predictor: Answering {
         let space = card.output
         let examples = prompts.map { Example(texts: codec.texts(in: $0), target: nil, kind: space.kind, division: space.wordDivision) }
         guard readsImages || !prompts.contains(where: \.hasImages) else {
-            throw JobError("the prompt has an image, but the \(name.shown) has learned only texts; improve on rows with images")
+            throw ConversationRefusal.images("the prompt has an image, but this predictor has learned only texts; leave the image out")
         }
         let parts = try members.map { try $0.logits(of: examples, in: space, cores: cores) }
         return try Blend.sum(parts.map(\.rows), weights: card.members.map(\.weight)).enumerated().map { row, logits in

@@ -217,7 +217,8 @@ struct NoteImprovementTests {
         let environment = RunEnvironment(modelsFolder: Scratch.models, world: World(clock: TickingClock(), disk: SystemDisk()))
         func result(afterNotes notes: String, in store: RunStore) async throws -> ImprovementResult {
             try await ProgramHost.with(in: environment) { host in
-                let open = try await WeightContender(starting: request, host: host) { store }.open
+                let reading = try await FirstReading(for: request, host: host)
+                let open = try await WeightContender(starting: request, from: reading, host: host) { store }.open
                 open.record.notedInstruction = open.record.instruction + notes
                 open.record.noteEvaluationSeconds = 0
                 return try await Contest(continuing: open).finish(isResumed: false)

@@ -3,13 +3,14 @@
 usage: towers.py make OUT | check OUT | fixture | published OUT
 
 `make` writes small random models with drawn images, their outputs and gradients to OUT/towers, and `fixture` commits them. `published`
-does the same, without gradients, for one image and the three real models, which are a download of 2.1 GB. `TowerParityTests` compares
-every folder in OUT/towers and saves the encoders; `check` then loads those with transformers.
+does the same, without gradients, for one image and the three real models, which are a download of 2.1 GB; it ends with 3 if that fails.
+`TowerParityTests` compares every folder in OUT/towers and saves the encoders; `check` then loads those with transformers.
 """
 
 import argparse
 import hashlib
 import json
+import shutil
 import sys
 import tempfile
 from pathlib import Path
@@ -91,7 +92,8 @@ def outputs(model: Any, pixels: torch.Tensor) -> torch.Tensor:
         states = model(pixel_values=pixels).last_hidden_state
         return torch.cat([states[:, 0], states[:, 1:].mean(dim=1)], dim=1)
     if model.config.model_type == "idefics3":
-        return model.base_model.get_image_features(pixels[None]).pooler_output
+        tower = model.base_model
+        return tower.connector(tower.vision_model(pixel_values=pixels).last_hidden_state)
     return getattr(model, "vision_model", model)(pixel_values=pixels).pooler_output
 
 
@@ -119,7 +121,7 @@ def save_gradients(folder: Path, model: Any, image: Path) -> None:
     with tempfile.TemporaryDirectory() as scratch:
         model.save_pretrained(scratch)
         (folder / "gradients").mkdir(exist_ok=True)
-        (folder / "gradients/model.safetensors").write_bytes((Path(scratch) / "model.safetensors").read_bytes())
+        shutil.copyfile(Path(scratch) / "model.safetensors", folder / "gradients/model.safetensors")
 
 
 def make(root: Path) -> None:
@@ -138,13 +140,18 @@ def make(root: Path) -> None:
 
 
 def published(root: Path) -> None:
+    try:
+        sources = {name: Path(snapshot_download(name, allow_patterns=FILES)) for name in PUBLISHED}
+    except OSError as error:
+        print(error, file=sys.stderr)
+        sys.exit(3)
     root.mkdir(parents=True, exist_ok=True)
     drawn(641, 427).save(root / "large.png")
-    for name in PUBLISHED:
-        source, folder = Path(snapshot_download(name, allow_patterns=FILES)), root / Path(name).name
+    for name, source in sources.items():
+        folder = root / Path(name).name
         folder.mkdir()
         for file in FILES:
-            (folder / file).write_bytes((source / file).read_bytes())
+            shutil.copyfile(source / file, folder / file)
         model = transformers.AutoModel.from_pretrained(folder, dtype=torch.float32)
         # The outputs of all 13 tiles would take a minute.
         is_tower = model.config.model_type == "idefics3"

@@ -1,5 +1,6 @@
 import Autodidact
 import Embeddings
+import Predictors
 import Synchronization
 package import Systems
 import Texts
@@ -19,6 +20,12 @@ package final class LabelEncoder: Sendable {
     package init(named name: String, environment: RunEnvironment) async throws {
         self.name = name
         encoder = name == HashedWordEncoder.name ? HashedWordEncoder() : try await sentenceEncoder(named: name, environment: environment)
+    }
+
+    /// Opens the encoder of images with this name, or else the usual one.
+    package init(ofImages named: String?, environment: RunEnvironment) async throws {
+        name = named ?? EncoderError.imageExample
+        encoder = try ImagePromptEncoder(try await environment.imageEncoder(named: name), cores: environment.cores)
     }
 
     /// A classifier of these texts that knows no label yet.

@@ -19,9 +19,11 @@ struct PredictorContestant: Contestant {
     /// Fetches the encoders.
     init(_ entry: LineUp.Entry, in arena: Arena) async throws {
         let (job, codec) = try Self.job(of: arena.task)
+        seconds = try entry.searchSeconds()
         let download = Stopwatch(clock: arena.clock)
         do {
-            encoders = try await arena.host.environment.encoders(for: job, codec: codec, named: entry.settings[LineUp.embeddings])
+            encoders = try await arena.host.environment.encoders(
+                for: job, codec: codec, named: entry.settings[LineUp.embeddings], seconds: seconds)
         } catch let error as BadInput {
             throw BadInput(error.description.replacing("--embeddings", with: LineUp.embeddings))
         }
@@ -29,7 +31,6 @@ struct PredictorContestant: Contestant {
             throw BadInput("answers in a passage need a sentence encoder; name one as predictor:embeddings=MODEL, or leave 'predictor' out")
         }
         (name, self.entry, self.arena, self.job, self.codec) = (entry.name, entry, arena, job, codec)
-        seconds = try entry.searchSeconds()
         downloadSeconds = download.seconds
     }
 

@@ -15,23 +15,22 @@ struct Contest {
 
     /// Prepares a new improvement; bad input is refused before anything is written.
     init(starting request: ImprovementRequest, host: ProgramHost, store: () throws -> RunStore) async throws {
-        switch request.means {
-        case .encoder:
-            let predictors = try await PredictorContender(starting: request, host: host, store: store)
-            open = predictors.open
-            field = ([], predictors)
-        case .weights:
-            let weights = try await WeightContender(starting: request, host: host, store: store)
-            open = weights.open
-            field = (Self.rivals(ofWeightsIn: weights.open, encoders: weights.encoders.take()), weights)
-        case .notes:
+        if request.means == .notes {
             let notes = try await NoteContender(starting: request, host: host, store: store)
-            open = notes.open
-            field = ([], notes)
-        case .notesAndWeights:
-            // The checks of training come first, so that no time goes into notes for a model that cannot follow them.
-            open = try await WeightContender(starting: request, host: host, store: store).open
+            (open, field) = (notes.open, ([], notes))
+            return
         }
+        let reading = try await FirstReading(for: request, host: host)
+        let request = request.resolvingMeans(for: reading.prepared.job)
+        if request.means == .encoder {
+            let predictors = try await PredictorContender(starting: request, from: reading, host: host, store: store)
+            (open, field) = (predictors.open, ([], predictors))
+            return
+        }
+        // With notes too, the checks of training come first, so that no time goes into notes for a model that cannot follow them.
+        let weights = try await WeightContender(starting: request, from: reading, host: host, store: store)
+        open = weights.open
+        if request.means == .weights { field = (Self.rivals(ofWeightsIn: weights.open, encoders: weights.encoders.take()), weights) }
     }
 
     /// Continues an improvement that was stopped.

@@ -9,11 +9,11 @@ import Texts
 
 extension PredictorContender {
     /// Prepares a new improvement without a language model; bad input is refused before anything is written.
-    convenience init(starting request: ImprovementRequest, host: ProgramHost, store openStore: () throws -> RunStore) async throws {
+    convenience init(
+        starting request: ImprovementRequest, from reading: FirstReading, host: ProgramHost, store openStore: () throws -> RunStore
+    ) async throws {
         let environment = host.environment
-        var watch = Stopwatch(clock: environment.world.clock)
-        var prepared = try await PreparedJob(request, host: host)
-        for line in prepared.introduction { environment.notify(line) }
+        var (prepared, watch) = (reading.prepared, reading.watch)
         guard let codec = prepared.job.header.codec else {
             if let reason = AnswerCodec.objection(to: prepared.job, place: prepared.files.place(of:)) {
                 throw BadInput("--by predictor: \(reason); correct or remove those rows, or leave --by out")

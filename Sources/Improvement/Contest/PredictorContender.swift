@@ -123,7 +123,8 @@ final class PredictorContender: LastContender {
             encoders = try await request.fetchEncoders(for: job, environment: environment, pausing: &watch)
             open.watch = watch
         }
-        let distils = request.prefer == .speed && PredictorSearch.expectsStudent(for: codec.kind, encoders: encoders.count)
+        let distils =
+            request.prefer == .speed && !job.header.hasImages && PredictorSearch.expectsStudent(for: codec.kind, encoders: encoders.count)
         let left = max(0, state.deadline - (distils ? Self.studentShare * (state.deadline - state.began) : 0) - open.watch.seconds)
         if request.from ?? request.fromWinner != nil, let reason = Self.objection(toContinuing: job) {
             open.note("no predictor was tried\(request.prefer == .speed ? ", so --prefer speed has no effect" : ""): \(reason)")
@@ -185,6 +186,7 @@ final class PredictorContender: LastContender {
             }
         }
         search.blendsEncoders = !request.needsFastAnswers(to: job)
+        search.scratchFolder = open.folder.url
         return search
     }
 

@@ -55,11 +55,11 @@ final class WeightContender: LastContender {
     /// Prepares a new improvement.
     ///
     /// Bad input is refused before anything is written.
-    init(starting request: ImprovementRequest, host: ProgramHost, store openStore: () throws -> RunStore) async throws {
-        let (environment, clock) = (host.environment, host.environment.world.clock)
-        var (request, watch) = (request, Stopwatch(clock: clock))
-        var prepared = try await PreparedJob(request, host: host)
-        for line in prepared.introduction { environment.notify(line) }
+    init(starting request: ImprovementRequest, from reading: FirstReading, host: ProgramHost, store openStore: () throws -> RunStore)
+        async throws
+    {
+        let environment = host.environment
+        var (request, prepared, watch) = (request, reading.prepared, reading.watch)
         if request.means != .weights { try prepared.checkTakesNotesBeforeTraining() }
 
         let spent = watch.seconds

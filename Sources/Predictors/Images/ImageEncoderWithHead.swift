@@ -16,7 +16,7 @@ struct ImageEncoderWithHead: Sendable {
 
 extension ImageEncoderWithHead: EncoderMember {
     static let folderPrefix = "images-"
-    static let format = 6
+    static let format = 7
 
     init?(folder: URL, input: TaskHead.Input?, space: OutputSpace) throws {
         guard input == .image else { return nil }

@@ -40,16 +40,19 @@ public struct HubCache: Sendable {
     /// The cached files of a model; nil if they do not make a complete model.
     ///
     /// Sends no request.
-    public func snapshot(of name: HubModelName) -> HubSnapshot? {
+    public func snapshot(of name: HubModelName) -> HubSnapshot? { snapshot(of: name, needing: HubSnapshot.needed) }
+
+    /// The same for a model that needs these files beside its weights.
+    package func snapshot(of name: HubModelName, needing files: [String]) -> HubSnapshot? {
         guard let commit = commit(of: name) else { return nil }
         let snapshot = HubSnapshot(repository: name.repository, commit: commit, in: self)
-        return snapshot.isWhole ? snapshot : nil
+        return snapshot.missingFiles(needing: files).isEmpty ? snapshot : nil
     }
 
     /// The required files that an incomplete snapshot lacks; empty if the snapshot is complete or has no files at all.
-    func missingFiles(of name: HubModelName) -> [String] {
+    func missingFiles(of name: HubModelName, needing files: [String]) -> [String] {
         guard let snapshot = commit(of: name).map({ HubSnapshot(repository: name.repository, commit: $0, in: self) }) else { return [] }
-        return names(in: snapshot.folder).isEmpty ? [] : snapshot.missingFiles
+        return names(in: snapshot.folder).isEmpty ? [] : snapshot.missingFiles(needing: files)
     }
 
     /// All models that can be opened without a download, by the names that open them.

@@ -83,13 +83,13 @@ public struct HubDownload: Sendable {
         defer { hub.close() }
         if settings.isOffline {
             let unknown = cache.snapshot(of: name)?.unknownFiles(among: selection.usual) ?? []
-            let missing = cache.missingFiles(of: name) + unknown, folder = cache.folder.path
+            let missing = cache.missingFiles(of: name, needing: selection.needed) + unknown, folder = cache.folder.path
             throw missing.isEmpty ? HubError.offline(name, cache: folder) : .partlyCached(name, missing: missing, cache: folder)
         }
         let (commit, names) = try await hub.files(of: name)
         let snapshot = HubSnapshot(repository: name.repository, commit: commit, in: cache)
         let part = Part(hub: hub, name: name, snapshot: snapshot)
-        try check(names, of: name)
+        try check(names, of: name, needing: selection.needed)
         if names.contains(SafetensorsCollection.indexName), !snapshot.has(SafetensorsCollection.indexName) {
             // The index names the weight files.
             let index = try await hub.head(of: SafetensorsCollection.indexName, in: name, at: commit)
@@ -148,7 +148,7 @@ public struct HubDownload: Sendable {
     }
 
     /// Refuses a repository that no model can be made of.
-    private func check(_ names: [String], of name: HubModelName) throws(HubError) {
+    private func check(_ names: [String], of name: HubModelName, needing files: [String]) throws(HubError) {
         if names.contains("adapter_config.json") && !names.contains("config.json") {
             throw .unreadableModel(name, reason: "it is an adapter; pass its folder to --adapter, and its base model to --model")
         }
@@ -158,7 +158,7 @@ public struct HubDownload: Sendable {
             }
             throw .noSafetensors(name, weights: other)
         }
-        let missing = ["config.json", "tokenizer.json"].filter { !names.contains($0) }
+        let missing = files.filter { !names.contains($0) }
         if missing == ["tokenizer.json"], let file = Conversion.tokenizerFiles.first(where: names.contains) {
             throw .otherTokenizer(name, file: file)
         }

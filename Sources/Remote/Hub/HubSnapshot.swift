@@ -32,13 +32,13 @@ public struct HubSnapshot: Sendable {
     public var name: String { "\(repository)@\(commit)" }
 
     /// Whether a model can be made of the files.
-    var isWhole: Bool { missingFiles.isEmpty }
+    var isWhole: Bool { missingFiles(needing: Self.needed).isEmpty }
 
-    /// The required files that are not in the cache.
-    var missingFiles: [String] {
+    /// The weights and the needed files that are not in the cache.
+    func missingFiles(needing needed: [String]) -> [String] {
         // An index that cannot be read counts as missing.
         guard let weights = try? Self.weights(listedIn: folder, among: has) else { return [SafetensorsCollection.indexName] }
-        return (Self.needed + weights).filter { !has($0) }
+        return (needed + weights).filter { !has($0) }
     }
 
     /// Whether nothing that the model is read from can be missing.
