@@ -1,7 +1,5 @@
-import CPixels
-
 extension RGBImage {
-    /// Returns the image at another size, with the same values as Pillow's `resize`.
+    /// Returns the image at another size, with the same values as `resize` of Pillow 13.
     package func resized(width: Int, height: Int, filter: ResamplingFilter) -> RGBImage {
         resized(width: width, height: height, filter: filter, centerCrop: (width, height))
     }
@@ -17,12 +15,12 @@ extension RGBImage {
         let rows = (top..<top + crop.height).clamped(to: 0..<height)
         let horizontal = ResamplingWeights(filter, from: self.width, to: width, keeping: columns)
         let vertical = ResamplingWeights(filter, from: self.height, to: height, keeping: rows)
-        // Each pass rounds, so their order matters. Pillow shrinks a very tall image vertically first.
+        // Each pass rounds, so their order matters. Pillow begins vertically if the height shrinks by more than twice as much as the width.
         let kept =
-            if self.height > self.width * 100 && height < self.height {
-                resampled(.identity(self.width), vertical).resampled(horizontal, .identity(rows.count))
+            if self.height - height > max(0, 2 * (self.width - width)) {
+                horizontal.resampleHorizontally(vertical.resampleVertically(self), rows: 0..<rows.count)
             } else {
-                resampled(horizontal, vertical)
+                vertical.resampleVertically(horizontal.resampleHorizontally(self, rows: vertical.inputs), top: vertical.inputs.lowerBound)
             }
         return kept.cropped(left: min(left, 0), top: min(top, 0), width: crop.width, height: crop.height)
     }
@@ -33,14 +31,5 @@ extension RGBImage {
         guard longer > side else { return self }
         func scaled(_ length: Int) -> Int { max(1, (length * side + longer / 2) / longer) }
         return resized(width: scaled(width), height: scaled(height), filter: .bicubic)
-    }
-
-    private func resampled(_ horizontal: ResamplingWeights, _ vertical: ResamplingWeights) -> RGBImage {
-        var values = [UInt8](repeating: 0, count: horizontal.outputs * vertical.outputs * 3)
-        let hadMemory = unsafe horizontal.withPointers { horizontal in
-            unsafe vertical.withPointers { vertical in unsafe cp_resample(pixels, width, horizontal, vertical, &values) }
-        }
-        precondition(hadMemory, "memory ran out while resizing \(width) × \(height) pixels")
-        return RGBImage(width: horizontal.outputs, height: vertical.outputs, pixels: values)
     }
 }

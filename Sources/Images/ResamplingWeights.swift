@@ -27,14 +27,31 @@ struct ResamplingWeights {
         }
     }
 
-    /// The weights that change nothing.
-    static func identity(_ pixels: Int) -> ResamplingWeights { ResamplingWeights(.bilinear, from: pixels, to: pixels, keeping: 0..<pixels) }
+    /// The pixels that have a weight.
+    var inputs: Range<Int> { starts[0]..<starts[outputs - 1] + counts[outputs - 1] }
 
-    /// The number of pixels that the weights compute.
-    var outputs: Int { starts.count }
+    /// Resamples some rows of an image.
+    func resampleHorizontally(_ image: RGBImage, rows: Range<Int>) -> RGBImage {
+        precondition(inputs.upperBound <= image.width && rows.lowerBound >= 0 && rows.upperBound <= image.height, "beyond the image")
+        var values = [UInt8](repeating: 0, count: outputs * rows.count * 3)
+        let hadMemory = unsafe withPointers {
+            unsafe cp_resample_horizontally(image.pixels, image.width, rows.lowerBound, rows.count, $0, &values)
+        }
+        precondition(hadMemory, "memory ran out while resizing \(image.width) × \(image.height) pixels")
+        return RGBImage(width: outputs, height: rows.count, pixels: values)
+    }
 
-    /// Calls `body` with the weights as C takes them.
-    func withPointers(_ body: (cp_weights) -> Bool) -> Bool {
+    /// Resamples all columns of an image, which holds the rows from `top` on.
+    func resampleVertically(_ image: RGBImage, top: Int = 0) -> RGBImage {
+        precondition(top <= inputs.lowerBound && inputs.upperBound <= top + image.height, "beyond the image")
+        var values = [UInt8](repeating: 0, count: image.width * outputs * 3)
+        unsafe withPointers { unsafe cp_resample_vertically(image.pixels, image.width, top, $0, &values) }
+        return RGBImage(width: image.width, height: outputs, pixels: values)
+    }
+
+    private var outputs: Int { starts.count }
+
+    private func withPointers<Result>(_ body: (cp_weights) -> Result) -> Result {
         unsafe starts.withUnsafeBufferPointer { starts in
             unsafe counts.withUnsafeBufferPointer { counts in
                 unsafe weights.withUnsafeBufferPointer { weights in

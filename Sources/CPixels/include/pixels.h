@@ -21,8 +21,11 @@ typedef struct {
     ptrdiff_t stride;
 } cp_weights;
 
-// Resamples horizontally, rounds to bytes, then resamples vertically. Returns false if memory ran out.
-bool cp_resample(const uint8_t *input, ptrdiff_t input_width, cp_weights horizontal, cp_weights vertical, uint8_t *output);
+// Resamples `rows` rows, from the row `top` on. Returns false if memory ran out.
+bool cp_resample_horizontally(const uint8_t *input, ptrdiff_t width, ptrdiff_t top, ptrdiff_t rows, cp_weights weights, uint8_t *output);
+
+// Resamples all columns. The input lacks the first `skipped_rows` rows, to which no weight may refer.
+void cp_resample_vertically(const uint8_t *input, ptrdiff_t width, ptrdiff_t skipped_rows, cp_weights weights, uint8_t *output);
 
 // Sets the output's pixel (x, y) to the input's pixel number `first + x * x_step + y * y_step`.
 void cp_rearrange(
