@@ -143,9 +143,9 @@ let package = Package(
         .target(
             name: "Composition",
             dependencies: [
-                "Autodidact", "AutodidactRuntime", "Backends", "Documents", "Embeddings", "LanguageModel", "Observability", "Platform",
-                "Predictors", "Queries", "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems", "TaskLibrary", "Tensors",
-                "Texts",
+                "Autodidact", "AutodidactRuntime", "Backends", "Documents", "Embeddings", "Images", "LanguageModel", "Observability",
+                "Platform", "Predictors", "Queries", "Randomness", "Remote", "Reports", "RunStore", "Sandbox", "Systems", "TaskLibrary",
+                "Tensors", "Texts",
             ],
             swiftSettings: quick
         ),
@@ -219,6 +219,7 @@ let package = Package(
         .testTarget(name: "SQLiteAccessTests", dependencies: ["SQLiteAccess"], swiftSettings: quick),
         .testTarget(name: "RandomnessTests", dependencies: ["Randomness"], swiftSettings: quick),
         .testTarget(name: "TextsTests", dependencies: ["Texts"], swiftSettings: quick),
+        .testTarget(name: "ImagesTests", dependencies: ["Images"], exclude: ["Fixtures", "make_fixtures.py"], swiftSettings: quick),
         .testTarget(
             name: "TensorsTests", dependencies: ["Tensors", "CKernels", "COpenBLAS", "Platform", "Randomness"], swiftSettings: optimised),
         .testTarget(
@@ -340,7 +341,7 @@ let package = Package(
         .testTarget(
             name: "FuzzTests",
             dependencies: [
-                "Documents", "Embeddings", "Predictors", "RowFiles",
+                "Documents", "Embeddings", "Images", "Predictors", "RowFiles",
                 "AutodidactCLI", "Autodidact", "Backends", "BaseModels", "Composition", "LanguageModel", "Queries", "Randomness", "Remote",
                 "Reports",
                 "RunStore", "SQLiteAccess", "Sandbox", "Serving", "Systems", "TaskLibrary", "Tensors", "TestSupport", "Texts", "WebServer",

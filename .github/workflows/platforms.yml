@@ -72,7 +72,7 @@ jobs:
           persist-credentials: false
       - name: Prepare the system
         run: |
-          brew install bash coreutils findutils gnu-sed grep zstd
+          brew install bash coreutils findutils gnu-sed grep jpeg-turbo libpng webp zstd
           for tool in coreutils findutils gnu-sed grep; do
             echo "$(brew --prefix "$tool")/libexec/gnubin" >>"$GITHUB_PATH"
           done

@@ -113,7 +113,8 @@ def try_dates() -> None:
 
 
 def try_work() -> None:
-    run("autodidact doctor")
+    run("autodidact doctor", r"ok +images")
+    check("it loads the image libraries")
     run(f"autodidact {SMALL_RUN}", "generation")
     check("a run does its work")
     run("autodidact runs verify")
@@ -166,7 +167,8 @@ def try_without_libraries() -> None:
     run("autodidact models fetch trial/none", "libcurl.* is not installed", code=1)
     run(f"autodidact check {TABLES / 'lines.jsonl.gz'}", "zlib", code=2)
     run(f"autodidact check {TABLES / 'texts.zstd.parquet'}", "libzstd.* is not installed", code=2)
-    check("without the wheel's libraries, downloads, gzip and zstd fail")
+    run("autodidact doctor --json", "libjpeg-turbo is not installed.*libpng is not installed.*libwebp is not installed")
+    check("without the wheel's libraries, downloads, gzip and zstd fail, and doctor names the image libraries")
 
 
 if __name__ == "__main__":

@@ -172,7 +172,8 @@ static void begin(call *current, common *codec) {
 // Files hold CMYK inverted, as Adobe's programs write it: 255 means no ink.
 static void convert_cmyk(const uint8_t *cmyk, uint32_t width, uint8_t *rgb) {
     for (size_t x = 0; x < width; x++) {
-        for (size_t channel = 0; channel < 3; channel++) rgb[3 * x + channel] = (uint8_t)((cmyk[4 * x + channel] * cmyk[4 * x + 3] + 127) / 255);
+        const uint8_t *inks = cmyk + 4 * x;
+        for (size_t channel = 0; channel < 3; channel++) rgb[3 * x + channel] = (uint8_t)((inks[channel] * inks[3] + 127) / 255);
     }
 }
 
@@ -185,7 +186,9 @@ __attribute__((noinline)) static void decompress(
     codec->common.progress = &progress;
     jpeg.mem_src(codec, file, file_size);
     jpeg.read_header(codec, true);
-    if (codec->image_width != size.width || codec->image_height != size.height) stop(&codec->common, failure(current->reason, OTHER_SIZE));
+    if (codec->image_width != size.width || codec->image_height != size.height) {
+        stop(&codec->common, failure(current->reason, OTHER_SIZE));
+    }
     bool is_cmyk = codec->num_components == 4;
     codec->out_color_space = is_cmyk ? JCS_CMYK : JCS_RGB;
     jpeg.start_decompress(codec);

@@ -28,5 +28,6 @@ ci_status ci_webp_decode(const uint8_t *file, size_t file_size, ci_size size, ui
     if (!webp.get_info(file, file_size, &width, &height)) return failure(reason, "its header is invalid");
     if ((uint32_t)width != size.width || (uint32_t)height != size.height) return failure(reason, OTHER_SIZE);
     size_t capacity = 3 * (size_t)size.width * size.height;
-    return webp.decode_rgb_into(file, file_size, pixels, capacity, 3 * width) ? ci_status_done : failure(reason, "its image data is invalid");
+    if (!webp.decode_rgb_into(file, file_size, pixels, capacity, 3 * width)) return failure(reason, "its image data is invalid");
+    return ci_status_done;
 }

@@ -31,7 +31,7 @@ struct FuzzTarget: Sendable, CustomStringConvertible {
     /// All parsers of what comes from outside.
     static let all: [FuzzTarget] =
         settingsTargets + taskTargets + checkpointTargets + ggufTargets + configurationTargets + tokenizerTargets + adapterTargets
-        + answerTargets + tableTargets
+        + answerTargets + tableTargets + imageTargets
         + recordTargets + storeTargets + nameTargets + commandTargets + environmentTargets + serverTargets + apiTargets + cardTargets
         + endpointTargets
         + protobufTargets + encoderTargets + factorTargets + predictorTargets

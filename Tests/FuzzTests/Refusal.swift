@@ -1,6 +1,7 @@
 import Autodidact
 import Backends
 import Embeddings
+import Images
 import LanguageModel
 import Remote
 import RunStore
@@ -45,7 +46,7 @@ enum Refusal {
             is ConversationError, is AdapterError, is ModelDirectoryError, is StoreError, is DiskError, is EmbeddedPolicyError,
             is ComparisonError, is CommandAnswerError, is EnvironmentReplyError, is BadInput,
             is ListenAddressError, is SecretError, is RequestRefused, is PatternFault, is OpenAIError, is APIError, is HubError,
-            is TableFault, is TinkerError, is EncoderError, is JobError:
+            is TableFault, is TinkerError, is EncoderError, is JobError, is ImageError:
             true
         default: false
         }

@@ -178,6 +178,6 @@ struct LibraryRequestTests {
     @Test("the doctor finds the base model, and names a file in the place of the store")
     func doctor() async throws {
         let checks = await DoctorRequest(store: try scratch.write("taken", ["no store"])).run(environment: environment)
-        #expect(checks.filter { ["store", "seedling"].contains($0.need) }.map(\.isMet) == [false, true])
+        #expect(checks.filter { ["store", "seedling", "images"].contains($0.need) }.map(\.isMet) == [false, true, true])
     }
 }

@@ -1,5 +1,6 @@
 import Autodidact
 package import Foundation
+import Images
 public import RunStore
 import Sandbox
 import Tensors
@@ -30,7 +31,7 @@ public struct DoctorRequest: Sendable, Hashable, Codable {
 
     private static let leastMemory = 1_000_000_000.0
 
-    /// Checks the instruction set, precision, cores, memory, store, base model and sandbox.
+    /// Checks the instruction set, precision, cores, memory, store, base model, image libraries and sandbox.
     public func run(environment: RunEnvironment = RunEnvironment()) async -> [Check] {
         let memory = Double(ProcessInfo.processInfo.physicalMemory)
         return [
@@ -44,6 +45,7 @@ public struct DoctorRequest: Sendable, Hashable, Codable {
                 finding: String(format: "%.1f GB", memory / 1e9) + (memory >= Self.leastMemory ? "" : ", a run needs about 1 GB")),
             Self.store(at: URL(fileURLWithPath: store).standardizedFileURL),
             Self.seedling(environment),
+            Self.images,
             await Self.sandbox(),
         ]
     }
@@ -54,6 +56,13 @@ public struct DoctorRequest: Sendable, Hashable, Codable {
         // BLAS takes no frozen matrices but those in 8 bits.
         let usual = arithmetic(MatrixProduct.usesKernels ? .bfloat16 : nil)
         return Check(need: "precision", isMet: true, finding: "fastest multiplies in \(usual), with 8-bit weights in \(arithmetic(.int8))")
+    }
+
+    /// Loads the libraries that decode images; only jobs with images need them.
+    private static var images: Check {
+        let reasons = ImageFormat.allCases.compactMap(\.missingLibrary)
+        let finding = reasons.isEmpty ? "the libraries for JPEG, PNG and WebP are installed" : reasons.joined(separator: "; ")
+        return Check(need: "images", isMet: reasons.isEmpty, finding: finding, isRequired: false)
     }
 
     /// Starts the sandbox and runs one program in it; only tasks that run programs need it.
