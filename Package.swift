@@ -92,11 +92,15 @@ let package = Package(
         .target(name: "Answers", dependencies: ["Texts", bigInt], swiftSettings: optimised),
         .target(name: "InnerLoops", dependencies: ["CDigest", "Randomness", "Texts"], swiftSettings: optimised),
         .target(name: "Autodidact", dependencies: ["InnerLoops", "Randomness", "Texts"], swiftSettings: quick),
+        .target(name: "ImageFiles", dependencies: ["Autodidact", "Images", "Texts"], swiftSettings: optimised),
         .target(
-            name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "Texts"], swiftSettings: optimised),
-        .target(name: "Documents", dependencies: ["Autodidact", "RowFiles", "Texts", yams], swiftSettings: optimised),
+            name: "RowFiles", dependencies: ["CSystemZlib", "CSystemZstd", "Answers", "Autodidact", "ImageFiles", "Images", "Texts"],
+            swiftSettings: optimised),
+        .target(name: "Documents", dependencies: ["Autodidact", "ImageFiles", "RowFiles", "Texts", yams], swiftSettings: optimised),
         .target(name: "TableWriting", dependencies: ["RowFiles", "Texts"], swiftSettings: optimised),
-        .target(name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "Randomness", "Texts"], swiftSettings: optimised),
+        .target(
+            name: "TaskLibrary", dependencies: ["Answers", "RowFiles", "Autodidact", "ImageFiles", "Images", "Randomness", "Texts"],
+            swiftSettings: optimised),
         .target(name: "Simulations", dependencies: ["Randomness"], swiftSettings: optimised),
         .target(name: "Systems", dependencies: ["Autodidact", "Randomness", "Simulations", "TaskLibrary", "Texts"], swiftSettings: quick),
         // The names under which programs import the systems.
@@ -120,7 +124,7 @@ let package = Package(
             ],
             swiftSettings: quick
         ),
-        .target(name: "Sandbox", dependencies: ["Autodidact", "Platform", "Texts", subprocess], swiftSettings: quick),
+        .target(name: "Sandbox", dependencies: ["Autodidact", "ImageFiles", "Platform", "Texts", subprocess], swiftSettings: quick),
         .target(name: "Queries", dependencies: ["CSQLiteMemory", "CSystemSQLite", "Autodidact", "Texts"], swiftSettings: quick),
         .target(name: "RunStore", dependencies: ["SQLiteAccess", "Autodidact", "Platform", "Texts"], swiftSettings: quick),
         .target(
@@ -132,7 +136,7 @@ let package = Package(
         .target(name: "Observability", dependencies: ["Autodidact", "Texts", logging, metrics], swiftSettings: quick),
         .target(name: "WebServer", dependencies: [httpTypes] + nio, swiftSettings: quick),
         .target(
-            name: "Serving", dependencies: ["Autodidact", "Randomness", "Texts", "WebServer", httpTypes, logging],
+            name: "Serving", dependencies: ["Autodidact", "ImageFiles", "Randomness", "Texts", "WebServer", httpTypes, logging],
             resources: [
                 "watch.html", "watch.css", "watch.js", "audience.js", "changes.js", "connection.js", "controls.js", "elements.js",
                 "fallback.js",

@@ -68,7 +68,7 @@ class Model:
     def predict(self, rows: Any) -> list[str | None]:
         """The response to each row; None for a row that is empty, or too long for a language model.
 
-        `rows` is a list of texts or of dictionaries, a frame, or a data set.
+        `rows` is a list of texts, images or dictionaries, a frame, or a data set.
         """
         return [answer["response"] if answer else None for answer in self._answers(rows)]
 

@@ -1,7 +1,10 @@
 """Turns frames, data sets and dictionaries into JSON, without importing the libraries that they come from."""
 
+import base64
 import datetime
 import decimal
+import importlib
+import io
 import json
 import math
 import os
@@ -87,6 +90,28 @@ def is_missing(value: object) -> bool:
     return value is None or isinstance(value, float | decimal.Decimal) and math.isnan(value)
 
 
+def image(value: object) -> str | None:
+    """The absolute path or the data URL of an image: a path object, the bytes of a file, or an image of Pillow; else None."""
+    if isinstance(value, os.PathLike):
+        return os.path.abspath(os.fsdecode(value))
+    if is_instance(value, "PIL.Image", "Image"):
+        file = io.BytesIO()
+        try:
+            upright = importlib.import_module("PIL.ImageOps").exif_transpose(value)
+            # PNG has no form for the other modes, such as CMYK.
+            kept = upright if upright.mode in ("1", "L", "LA", "I;16", "P", "RGB", "RGBA") else upright.convert("RGB")
+            kept.save(file, "PNG", compress_level=1)
+        except OSError as error:
+            raise ValueError(f"an image that Pillow cannot read ({error})") from None
+        value = file.getvalue()
+    if not isinstance(value, bytes):
+        return None
+    for start, name in ((b"\xff\xd8\xff", "jpeg"), (b"\x89PNG", "png"), (b"RIFF", "webp")):
+        if value.startswith(start):
+            return f"data:image/{name};base64,{base64.b64encode(value).decode()}"
+    raise ValueError("bytes that are no JPEG, PNG or WebP image")
+
+
 def plain(value: Any) -> Any:
     """A value in the types of JSON. It raises ValueError with a description of a value that JSON cannot hold."""
     if is_missing(value):
@@ -111,6 +136,8 @@ def plain(value: Any) -> Any:
         return value.isoformat()
     if isinstance(value, decimal.Decimal | uuid.UUID | datetime.timedelta):
         return str(value)
+    if (found := image(value)) is not None:
+        return found
     if hasattr(value, "tolist"):
         return plain(value.tolist())
     raise ValueError(f"a value of type {type(value).__name__}")
@@ -134,13 +161,14 @@ def json_rows(rows: list[Any], argument: str) -> list[str]:
 
 
 def texts(rows: list[Any], argument: str) -> list[str]:
-    """Each item as a text, which is empty for a missing value."""
+    """Each item as a text or an image, which is empty for a missing value."""
     found = []
     for index, item in enumerate(rows):
         try:
+            item = image(item) or item
             if not isinstance(item, str) and not is_missing(item):
                 raise ValueError(f"a value of type {type(item).__name__}")
             found.append(plain(item) or "")
         except ValueError as error:
-            raise RowsError(f"{argument}[{index}] is {error}; give only texts, or only dictionaries", argument, index) from None
+            raise RowsError(f"{argument}[{index}] is {error}; give only texts, only images, or only dictionaries", argument, index) from None
     return found

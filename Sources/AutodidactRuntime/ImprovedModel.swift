@@ -48,7 +48,7 @@ public struct ImprovedModel: Sendable {
     /// The share of its sure answers that is certified to be right; nil if nothing was certified, so that no answer is sure.
     public var certifiedAccuracy: Double? { rule?.threshold == nil ? nil : rule?.accuracy }
 
-    /// Answers a text, as if it stood in the column that the model has learned from.
+    /// Answers a text, as if it stood in the column that the model has learned from; in a column of images it is a path or a data URL.
     public func answer(_ text: String) async throws -> ModelAnswer { try Self.only(try await answers(to: [text]), for: "text") }
 
     /// Answers a row that has the model's `inputColumns`, such as a struct or a dictionary.
@@ -57,7 +57,9 @@ public struct ImprovedModel: Sendable {
     }
 
     /// Answers the last message of a conversation; the answer is not sure if the system message or the tools are those of another job.
-    public func answer(_ conversation: AskedConversation) async throws -> ModelAnswer {
+    public func answer(_ given: AskedConversation) async throws -> ModelAnswer {
+        let conversation = given.escapingUnattachedImages
+        defer { withExtendedLifetime(given) {} }
         guard conversation.turns.contains(where: { $0.speaker == .user }) else { return try Self.only([nil], for: "conversation") }
         let own = card.job.question(in: Inquiry(conversation), instruction: card.instruction)
         var answer = try Self.only(try await answers(toQuestions: [own ?? conversation]), for: "conversation")
@@ -98,7 +100,10 @@ public struct ImprovedModel: Sendable {
     }
 
     private func answers(toQuestions questions: [AskedConversation?]) async throws -> [ModelAnswer?] {
-        try await ModelError.catching(as: .failed) { try await answering.answers(toPresent: questions, markedBy: rule) }
+        if !card.job.hasImages, questions.contains(where: { $0?.hasImages == true }) {
+            throw ModelError(.unanswerable, "the question has an image, but the model has learned from text alone; leave the image out")
+        }
+        return try await ModelError.catching(as: .failed) { try await answering.answers(toPresent: questions, markedBy: rule) }
     }
 
     private func questions<Row>(in rows: some Sequence<Row>, json: (Row) throws -> String) throws -> [AskedConversation?] {
@@ -111,7 +116,7 @@ public struct ImprovedModel: Sendable {
 
     /// The conversation of a row; nil if its prompt is empty.
     private func question(inJSON text: String) throws -> AskedConversation? {
-        guard case .object(let members) = try JSONNode.read(text, keepsNumbers: true) else {
+        guard case .object(let members) = try JSONNode.read(text, keepsNumbers: true).escapingImageMarks else {
             throw BadInput("the row has no columns; give a struct or a dictionary")
         }
         // An empty cell is no fault, but a misspelled name would pass for one.
@@ -121,7 +126,15 @@ public struct ImprovedModel: Sendable {
         for column in checked where (JobColumns.value(of: column, in: members) ?? JobColumns.value(of: column, in: filled)) == nil {
             throw BadInput("the row lacks '\(column.shown)', which the model reads; add it, even if it is empty")
         }
-        return try card.job.columnsOfNewRows.conversation(in: members, kind: card.job.kind)
+        let columns = card.job.columnsOfNewRows
+        if columns.images == nil { return try columns.conversation(in: members, kind: card.job.kind) }
+        let row: RowImages.Row
+        do { row = try RowImages(among: [members], of: nil, choice: RowImages.Choice(only: columns)).read(members) } catch {
+            throw error.fault
+        }
+        var conversation = try columns.conversation(in: row.members, kind: card.job.kind)
+        conversation?.turns[0].attachments = row.attachments
+        return conversation
     }
 
     private static func only(_ answers: [ModelAnswer?], for property: String) throws(ModelError) -> ModelAnswer {

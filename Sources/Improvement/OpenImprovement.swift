@@ -44,6 +44,7 @@ final class OpenImprovement {
         let (world, bytes) = (host.environment.world, try prepared.job.file()), now = world.clock.secondsSince1970()
         folder = try ImprovementFolder(creating: "\(RunSetup.text(ofTime: now))-improve-\(job.card.slug)", in: store)
         lock = try store.ledger(folder.id)
+        try StoredImages(in: folder.url).keep(prepared.job.images)
         try world.disk.writeAtomically(Data(bytes), to: folder.jobFile)
         if let preferences = prepared.preferences { try world.disk.writeAtomically(Data(preferences), to: folder.preferencesFile) }
         try earlierWinner?.recordRows(in: folder)

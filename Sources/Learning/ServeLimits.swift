@@ -17,13 +17,15 @@ public struct ServeLimits: Sendable, Hashable {
     public var waiting: Int
     /// The connections that may be open at once.
     public var connections: Int
-    /// The largest request body, in KiB.
+    /// The largest request body, in KiB; for a predictor of images the default becomes 16 MiB.
     public var bodyKiB: Int
     /// The seconds that open requests may take once the server shuts down.
     public var drainSeconds: Int
 
     package static let defaultContext = 4096
     package static let largestBodyKiB = 1 << 18
+    /// The limit that takes the place of the default one for a predictor of images; it admits a photo of 12 MiB.
+    static let imageBodyKiB = 1 << 14
     private static let cacheBytes = 2 << 30
 
     /// Limits with the defaults of `autodidact serve`.

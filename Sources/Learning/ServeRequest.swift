@@ -216,7 +216,9 @@ public struct ServeRequest: Sendable {
         let served = ServedModelName(
             running.model, longName: name == nil && !isExport ? winner.improvement : nil,
             fingerprint: "fp_\(ContentHash.hexadecimal(of: predictor.identity).prefix(16))", created: Int(clock.secondsSince1970()))
-        return try await listen(
+        var sized = self
+        if winner.header.hasImages && limits.bodyKiB == ServeLimits().bodyKiB { sized.limits.bodyKiB = ServeLimits.imageBodyKiB }
+        return try await sized.listen(
             from: .predictor(queue), as: served, running: running, journal: nil, options: options, clock: clock, while: work)
     }
 

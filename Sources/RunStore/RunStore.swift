@@ -16,7 +16,8 @@ import SQLiteAccess
 /// - `artifacts/ab/abcdef…`: weights and optimiser states, named by the SHA-256 of their bytes;
 /// - `locks/RUN.run.lock`: held by the process that writes the run, which records there how long it has worked since the last commit. The
 ///   system frees it when that process ends;
-/// - `tasks/RUN/`: the digests of the rows that the run's model knows, its job file if the rows were recognised, and its calibration;
+/// - `tasks/RUN/`: the digests of the rows that the run's model knows, its job file if the rows were recognised, its images, and its
+///   calibration;
 /// - `erased/RUN`: an empty file for each run whose texts were erased.
 ///
 /// Records, episodes and artifacts are checked against their digests whenever they are read.
@@ -56,6 +57,7 @@ public struct RunStore: Sendable {
         try StoreError.wrapping { () throws(DiskError) in try opening.waitForLock() }
         database = try StoreDatabase(file: folder.appendingPathComponent(Self.databaseName), isExpected: isUsed)
         _ = consume opening
+        try StoreError.wrapping { () throws(DiskError) in try registerImages() }
     }
 
     /// Whether a folder holds a store, even a damaged one.

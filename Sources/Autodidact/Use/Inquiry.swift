@@ -113,7 +113,10 @@ package struct Topic: Sendable, Hashable {
     package var group: String { Self.digest([audience.application ?? "", audience.user, format?.filter { !$0.isWhitespace } ?? ""]) }
 
     /// Whether the answer to the question alone also fits here, because no earlier turn is needed to understand it.
-    package var standsAlone: Bool { dialogue.map(SmallTalk.standsAlone) ?? true }
+    package var standsAlone: Bool { dialogue.map { SmallTalk.standsAlone($0) && !$0.contains(where: \.text.hasImages) } ?? true }
+
+    /// Whether the question or an earlier turn shows an image.
+    package var hasImages: Bool { question.hasImages || dialogue?.contains(where: \.text.hasImages) == true }
 
     /// The topics whose entries may answer this one for an asker, the most specific first.
     package func candidates(for asker: Audience) -> [Topic] {

@@ -28,7 +28,9 @@ package struct ConversationCheck {
     /// The reason, with a remedy, why the model would not get a conversation whole; nil if it would, or if one of its shape was tried.
     package mutating func fault(of conversation: AskedConversation?) throws -> String? {
         guard var conversation else { return nil }
-        let shape = conversation.turns.map { "\($0.speaker) \($0.calls.count)" } + [conversation.tools == nil ? "" : "tools"]
+        let shape =
+            conversation.turns.map { "\($0.speaker) \($0.calls.count)" } + [conversation.tools == nil ? "" : "tools"]
+            + [conversation.hasImages ? "images" : ""]
         guard tried.insert(shape).inserted else { return nil }
         let remedy = "change the row, or name a format with --conversation, such as chatml or lines"
         // Templates may leave out an assistant's thoughts, and its words beside a call; they also trim and escape.
@@ -42,6 +44,7 @@ package struct ConversationCheck {
         }
         let shown: String
         do { shown = Self.letters(decode(try prompt(conversation))) } catch let refusal as ConversationRefusal {
+            if case .images = refusal { return refusal.description }
             guard case .messages = refusal else { return "the plain format cannot present the row's tools to the model; \(remedy)" }
             return "\(refusal); \(remedy)"
         }

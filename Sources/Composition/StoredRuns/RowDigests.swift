@@ -63,6 +63,7 @@ extension RunStore {
         guard let job = task.prepared?.job else { return run.taskFile }
         let bytes = try job.file()
         let file = folder.appendingPathComponent(ImprovementFolder.jobName)
+        try StoredImages(in: folder).keep(job.images)
         try SystemDisk().writeAtomically(Data(bytes), to: file)
         return task.saved(as: job.header, path: file.path, bytes: bytes).file
     }

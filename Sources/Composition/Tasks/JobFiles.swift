@@ -53,6 +53,11 @@ package struct JobFiles: Sendable, Codable {
         let rarer = names.filter { name in Self.rarerExtensions.contains { name.lowercased().hasSuffix($0) } }
         let candidates = files(named: trainWords, among: tables).isEmpty ? rarer : tables
         let train = files(named: trainWords, among: candidates)
+        if train.isEmpty, let images = ImageTables.find(in: folder, among: tables) {
+            rows = images.rows
+            if test == nil { foundTests = images.tests }
+            return
+        }
         guard train.count == 1 else {
             // A damaged file matters only if the folder has no other rows.
             if train.isEmpty, case .failure(let error) = batch { throw error }
@@ -69,8 +74,8 @@ package struct JobFiles: Sendable, Codable {
 
     /// The reason to refuse a folder that has no layout of rows.
     static func refusal(ofFolder path: String) -> String {
-        "the folder '\(path)' has no file with 'train' in its name, no folder of texts for each label, and no files with parallel lines; "
-            + "name the file to learn from"
+        "the folder '\(path)' has no file with 'train' in its name, no folder of texts or images for each label, and no files with "
+            + "parallel lines; name the file to learn from"
     }
 
     /// The files that are not empty, if each begins with a request, a result or an error of a batch, plain or gzipped; else none.

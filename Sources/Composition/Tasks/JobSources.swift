@@ -9,6 +9,8 @@ struct JobSources {
     let rows: JobReader.File
     let test: JobReader.File?
     let foundTests: [JobReader.File]
+    /// The metadata of the main file, if that is Parquet with images, whose rows are JSON here.
+    let parquetFooter: [UInt8]?
     private let tables: [DocumentTable]
 
     /// Reads the files.
@@ -18,10 +20,17 @@ struct JobSources {
     ///   - learned: The columns of the job that a model has learned.
     init(_ files: JobFiles, converting request: TaskRequest?, learned: JobColumns?) throws {
         var tables: [DocumentTable] = []
+        var footers: [String: [UInt8]] = [:]
+        func content(of path: String) throws -> [UInt8] {
+            _ = try InputFile(path, kind: "task file")
+            guard request != nil, let embedded = try EmbeddedImages(path: path) else { return try OpenedTask.bytes(of: path) }
+            footers[path] = embedded.parquetFooter
+            return embedded.rows
+        }
         let options = request.map { DocumentTable.Options(for: $0, learned: learned) }
         func read(_ path: String) throws -> JobReader.File {
             if path == files.rows, !files.batchFiles.isEmpty {
-                let contents = try files.batchFiles.map { try RowFile.unpacked(OpenedTask.bytes(of: $0), named: $0) }
+                let contents = try files.batchFiles.map { try RowFile.unpacked(content(of: $0), named: $0) }
                 return (path, Array(contents.joined(separator: [UInt8(ascii: "\n")])))
             }
             if FileManager.default.fileExists(atPath: path + "/") {
@@ -30,10 +39,9 @@ struct JobSources {
                 tables.append(table)
                 return (path, table.bytes)
             }
-            let bytes = try JournalRows.bytes(at: path) ?? OpenedTask.bytes(of: path)
-            guard let options, !Job.isFile(bytes), let table = try DocumentTable(bytes, named: path, options: options) else {
-                return (path, bytes)
-            }
+            let bytes = try JournalRows.bytes(at: path) ?? content(of: path)
+            guard let options, footers[path] == nil, !Job.isFile(bytes), let table = try DocumentTable(bytes, named: path, options: options)
+            else { return (path, bytes) }
             tables.append(table)
             return (path, table.bytes)
         }
@@ -41,6 +49,7 @@ struct JobSources {
         test = try files.test.map(read)
         foundTests = try files.foundTests.map(read)
         self.tables = tables
+        parquetFooter = footers[files.rows]
     }
 
     /// The remarks on the conversions, and then those of a reader with the places of their rows in the documents.
@@ -54,23 +63,40 @@ struct JobSources {
     }
 }
 
-/// The rows of a document to which a model is applied.
+/// The rows of a document, a folder or a file with embedded images, to which a model is applied.
 package struct DocumentRows {
+    /// Remarks for the user.
+    package private(set) var notes: [String] = []
     private let path: String
-    private let table: DocumentTable
+    private let bytes: [UInt8]
 
     /// Converts the file at a path; nil if it is a table as it stands, or has the prompt's columns without a conversion.
     package init?(at path: String, promptOf columns: JobColumns) throws {
+        self.path = path
         let prompt = columns.prompt.isEmpty ? columns.impliedPrompt ?? [] : columns.prompt
-        guard let table = try DocumentTable(at: path, options: DocumentTable.Options(named: prompt, namesAll: true)) else { return nil }
-        (self.path, self.table) = (path, table)
+        let options = DocumentTable.Options(named: prompt, namesAll: true)
+        let table: DocumentTable?
+        if FileManager.default.fileExists(atPath: path + "/") {
+            table = try DocumentTable(folder: path)
+            if table == nil { throw BadInput("the folder '\(path)' has no images, and no folders of texts; name a file of rows") }
+        } else if columns.images != nil, ImageTables.showsImages(at: path, fields: RowFields()),
+            let embedded = try EmbeddedImages(path: path)
+        {
+            bytes = embedded.rows
+            notes = ["the output has the SHA-256 of each image of \(path) in place of its bytes"]
+            return
+        } else {
+            table = try DocumentTable(at: path, options: options)
+        }
+        guard let table else { return nil }
+        (bytes, notes) = (table.bytes, table.notes)
     }
 
-    /// Remarks for the user.
-    package var notes: [String] { table.notes }
+    /// The digest of the rows.
+    package var contentHash: String { ContentHash.hexadecimal(of: bytes) }
 
     /// The rows from the beginning.
-    package func stream() throws -> RowStream { try RowStream(converted: table.bytes, path: path) }
+    package func stream() throws -> RowStream { try RowStream(converted: bytes, path: path) }
 }
 
 extension TaskRequest {

@@ -43,7 +43,7 @@ extension PreparedJob {
         lines.append("One row as the model will see it:")
         let parts = [("instruction", instruction), ("prompt     ", row.prompt), ("answer     ", row.response ?? "")]
         for (name, text) in parts where !text.isEmpty {
-            let line = text.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(separator: "\\n")
+            let line = text.replacingImages { "[image \($0)]" }.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(separator: "\\n")
             lines.append("  \(name)  " + line.replacing("\t", with: "\\t").shown)
         }
         if job.header.kind == .choices, case let letters = Set(job.rows.compactMap(\.reference)), letters.count == 1 {
@@ -82,10 +82,13 @@ extension Job {
 extension Job.Header {
     /// The columns that are read, as a phrase; nil if they were not recorded.
     fileprivate var readColumns: String? {
-        let prompts = inputColumns.map(columns.spelling)
+        let images = columns.images ?? []
+        let prompts = inputColumns.filter { !images.contains($0) }.map(columns.spelling)
         let answers = (answerColumns ?? []).map(columns.spelling)
         var parts: [String] = []
-        if !prompts.isEmpty { parts.append("prompts in " + JobColumns.listed(prompts, separator: " and ")) }
+        if !images.isEmpty { parts.append("images in " + JobColumns.listed(images.map(columns.spelling), separator: " and ")) }
+        let noun = hasImages && images.isEmpty ? "prompts with images" : "prompts"
+        if !prompts.isEmpty { parts.append("\(noun) in " + JobColumns.listed(prompts, separator: " and ")) }
         if !answers.isEmpty { parts.append("answers in " + JobColumns.listed(answers, separator: " and ")) }
         if let solution = columns.solution, readsSolutions {
             parts.append("\(kind == .queries ? "results" : "solutions") in '\(columns.spelling(of: solution).shown)'")

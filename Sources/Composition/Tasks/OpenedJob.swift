@@ -3,6 +3,7 @@
 package import Autodidact
 import Foundation
 package import Queries
+import RunStore
 package import TaskLibrary
 import Texts
 
@@ -99,6 +100,7 @@ extension OpenedTask {
     }
 
     private init(_ task: JobTask, bytes: [UInt8], path: String, programs: ProgramHost) throws {
+        if task.job.header.hasImages { StoredImages(in: URL(fileURLWithPath: path).deletingLastPathComponent()).register() }
         self = try OpenedTask(task, programs: programs).saved(as: task.job.header, path: path, bytes: bytes)
     }
 }

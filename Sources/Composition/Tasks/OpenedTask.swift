@@ -310,7 +310,8 @@ extension OpenedTask {
         var found: [(id: Problem.ID, fault: String)] = []
         for (line, problem) in own.problems where levels.isEmpty || levels.contains(problem.level) {
             if !splits.contains(problem.split) { continue }
-            if let fault = try check.fault(of: problem.conversation) { throw BadInput("\(own.place(of: line)): \(fault)") }
+            let asked = problem.prompt.hasImages ? problem.question.asked : problem.conversation
+            if let fault = try check.fault(of: asked) { throw BadInput("\(own.place(of: line)): \(fault)") }
             // A token stands for at least one byte, so most prompts need not be encoded; twice, since a tokenizer may add some of its own.
             if frame + 2 * problem.prompt.utf8.count + (problem.conversation?.mostFramingTokens ?? 0) < policy.contextLength { continue }
             let tokens = try policy.prompt(asking: problem.question).count

@@ -42,10 +42,12 @@ package struct PreparedJob: Sendable {
         let request = try reading.completing(request)
         var files = try JobFiles(of: request)
         let database = try files.database.map { try OpenedDatabase(path: $0) }
-        let (kind, options) = try reading.readerOptions(for: request, host: host)
+        let (kind, given) = try reading.readerOptions(for: request, host: host)
+        var options = given
         let own = options.verifier == nil ? nil : try request.rowVerifier(programs: host)
         // An agent or an environment gets its goals as they are written.
         let sources = try JobSources(files, converting: request.harness == nil ? request : nil, learned: options.learned?.columns)
+        options.parquetFooter = sources.parquetFooter
         let reader = try await sources.locatingErrors {
             if let harness = request.harness {
                 try await JobReader(
@@ -257,7 +259,7 @@ package struct PreparedJob: Sendable {
         var check = ConversationCheck(policy)
         let shown = job.header.isPromptedByHarness ? [] : job.rows
         for row in shown {
-            guard let fault = try check.fault(of: row.conversation) else { continue }
+            guard let fault = try check.fault(of: row.prompt.hasImages ? row.asked : row.conversation) else { continue }
             throw BadInput("\(files.place(of: row)): " + fault.replacing("--conversation,", with: "--set conversation=NAME,"))
         }
         let header = job.header

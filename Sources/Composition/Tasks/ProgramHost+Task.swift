@@ -109,7 +109,9 @@ extension TaskRequest {
     var isJob: Bool {
         guard isFile, let name else { return false }
         if name.hasSuffix("/" + UseStore.fileName) || name == UseStore.fileName { return true }
-        return jobOption != nil || verifier == nil && FileManager.default.fileExists(atPath: name + "/")
+        if jobOption != nil || verifier == nil && FileManager.default.fileExists(atPath: name + "/") { return true }
+        // A job is stored with its images, so that a resumed run sees the same.
+        return harness == nil && ImageTables.showsImages(at: name, fields: fields)
     }
 
     /// Whether a file was refused only for want of a conversion, or of options that recognition can supply.

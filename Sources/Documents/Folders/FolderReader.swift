@@ -8,8 +8,10 @@ extension DocumentTable {
 
     /// Converts a folder; nil if its files form no table.
     package init?(folder: String) throws(TaskFileError) {
-        guard let reader = try FolderReader(folder) else { return nil }
-        do { try self.init(reader.records, named: folder, notes: reader.notes, guess: reader.guess) } catch {
+        let images = try ImageFolderReader(folder)
+        let reader = images == nil ? try FolderReader(folder) : nil
+        guard let records = images?.records ?? reader?.records else { return nil }
+        do { try self.init(records, named: folder, notes: images?.notes ?? reader?.notes ?? [], guess: reader?.guess) } catch {
             throw TaskFileError(file: folder, fault: error.fault)
         }
     }
@@ -37,7 +39,7 @@ struct FolderReader {
         "db", "job", "m2", "pkl", "npy", "bin", "gguf",
     ]
     /// The names of folders whose texts have no label, as in IMDB.
-    private static let unlabelled: Set = ["unsup", "unlabeled", "unlabelled"]
+    static let unlabelled: Set = ["unsup", "unlabeled", "unlabelled"]
 
     /// Nil if the files form no table.
     init?(_ folder: String) throws(TaskFileError) {
@@ -58,7 +60,7 @@ struct FolderReader {
     }
 
     /// The files without a folder around them all; if folders are named for splits, only the files in those.
-    private static func withSplits(_ all: [FolderFile]) -> [FolderFile] {
+    static func withSplits(_ all: [FolderFile]) -> [FolderFile] {
         var files = all
         while let outer = files.first?.parts.first, files.allSatisfy({ $0.parts.count > 1 && $0.parts[0] == outer }) {
             for index in files.indices { files[index].parts.removeFirst() }

@@ -94,6 +94,8 @@ struct AnswerSource {
         var columns = JobColumns(prompt: notebook?.promptColumns ?? [])
         columns.isFlat = isFlat
         columns.isTaskFile = true
+        // A model that has learned nothing here gets the images of the rows, and refuses them if it cannot see.
+        if run == nil { columns.images = [] }
         if notebook?.answerForm == .offsets { columns.keepsText = true }
         if notebook?.answerForm == .calculations { return (columns, .calculations) }
         // A model that has learned nothing here is shown the choices of rows that have some.

@@ -1,5 +1,6 @@
 import Autodidact
 import Composition
+import Foundation
 import TableWriting
 import TaskLibrary
 import Texts
@@ -13,7 +14,8 @@ struct RowSurvey {
     private var isDelimited = false
     /// Whether the file's cells are all read as texts, and those that look like numbers can be taken for numbers.
     private var mayInferNumbers = false
-    let contentHash: String
+    /// The digest of the rows and their images.
+    private(set) var contentHash: String
     private let path: String
     private let kind: JobKind
     private var layout: JobColumns
@@ -27,6 +29,7 @@ struct RowSurvey {
     private var unit = RowUnit.line
     /// The rows of a document that is not a table as it stands.
     private let document: DocumentRows?
+    private var images: NewRowImages?
 
     init(
         of path: String, header: (columns: JobColumns, kind: JobKind), promptField: String?, output: OutputFormat,
@@ -40,8 +43,9 @@ struct RowSurvey {
         layout = named
         headerNames = JobColumns.usualNames.union(named.prompt.map { $0.lowercased() })
         tokenColumns = named.joinsTokens == true ? Set(JobColumns.tokenNames + named.prompt.map { $0.lowercased() }) : []
-        contentHash = try InputFile(path, kind: "file of rows").contentHash()
         document = try DocumentRows(at: path, promptOf: named)
+        let folderHash = FileManager.default.fileExists(atPath: path + "/") ? document?.contentHash : nil
+        contentHash = try folderHash ?? InputFile(path, kind: "file of rows").contentHash()
         for note in document?.notes ?? [] { notify("note: " + note) }
         var stream = try stream()
         // Only tables have columns before a row is read. Between semicolons, `1.250` may be a thousand or more.
@@ -58,16 +62,22 @@ struct RowSurvey {
             let filled = block.filter { !$0.members.isEmpty }
             guard let last = filled.last else { continue }
             if lastRow == 0 {
+                images = try NewRowImages(among: filled.map(\.members), of: path, for: header.columns, promptField: promptField)
+                if let note = images?.note { notify("note: " + note) }
                 if promptField == nil, try filled.allSatisfy({ try prompt(of: $0) == nil }) {
                     try layout.findPrompt(in: filled.map(\.members), file: path)
                     notify("note: the prompts are taken from \(layout.promptInWords)")
                 }
-                lacking = layout.prompt
+                lacking = layout.prompt.filter { header.columns.images?.contains($0) != true }
                 align(with: header.columns, notify: notify)
             }
             lastRow = last.number
             if case .table(let table) = output { try checkCells(of: filled, fit: table) }
-            prompts += try filled.count { try prompt(of: $0) != nil }
+            let asked = try filled.compactMap { try prompt(of: $0) }
+            prompts += asked.count
+            if case let shown = asked.flatMap(\.images), !shown.isEmpty {
+                contentHash = ContentHash.hexadecimal(of: contentHash + shown.map(\.digest).joined())
+            }
             lacking.removeAll { column in filled.contains { JobColumns.value(of: column, in: $0.members) != nil } }
             if separator != nil, !stream.isDelimited, firstGuarded == nil { firstGuarded = filled.first(where: Self.hasFormula)?.number }
         }
@@ -128,10 +138,12 @@ struct RowSurvey {
     /// The conversation of a row; nil if it has no prompt.
     func prompt(of row: StreamedRow) throws(TaskFileError) -> AskedConversation? {
         if row.members.isEmpty { return nil }
-        let whole = layout.restoringMarks(in: row.members) { row.fields }
-        var members = whole
-        for (learned, given) in substitutes { members[learned] = JobColumns.value(of: given, in: whole) }
-        do { return try layout.conversation(in: members, kind: kind) } catch {
+        do throws(TaskFileFault) {
+            let whole = layout.restoringMarks(in: try images?.read(row.members) ?? row.members) { row.fields }
+            var members = whole
+            for (learned, given) in substitutes { members[learned] = JobColumns.value(of: given, in: whole) }
+            return try layout.conversation(in: members, kind: kind)
+        } catch {
             throw TaskFileError(file: path, line: row.number, unit: unit, fault: error)
         }
     }

@@ -62,6 +62,7 @@ struct ComparisonFolder {
         try disk.createDirectory(url)
         try disk.writeAtomically(Data(), to: url.appendingPathComponent(marker))
         guard let prepared = arena.task.prepared else { return }
+        try StoredImages(in: jobFile.deletingLastPathComponent()).keep(prepared.job.images)
         try disk.writeAtomically(Data(try prepared.job.file()), to: jobFile)
         if let preferences = prepared.preferences { try disk.writeAtomically(Data(preferences), to: preferencesFile) }
     }

@@ -65,11 +65,14 @@ final class MemorySearch: Sendable {
     ///
     /// - Parameter byMeaning: Whether the sentence encoder is used, if there is one; otherwise shared words count.
     private func neighbours(of topic: Topic, asker: Audience, byMeaning: Bool = true) async throws -> Finding {
+        // Words say nothing about how alike two images are.
+        if topic.hasImages { return Finding() }
         let store = writer.store
         guard byMeaning, !isResting, let meanings,
             let result = try await meanings.search(topic, for: asker, neighbours: Self.most.neighbours)
         else {
             let alike = try store.examples(like: topic, for: asker, isPrivate: isPrivate, atMost: Self.most.neighbours)
+                .filter { !$0.topic.hasImages }
             return Finding(
                 nearest: alike.map { .init($0, similarity: nil) }, similar: alike.filter { $0.isLike(topic.question) && !$0.hasCalls })
         }
@@ -78,7 +81,9 @@ final class MemorySearch: Sendable {
             notify("note: some entries cannot certify --sure, and so answer only their own wording; add wordings, or ask for less")
         }
         var found = Finding(threshold: Double(result.threshold))
-        func entry(_ id: MemoryEntry.ID) throws -> MemoryEntry? { try store.entry(id).flatMap { meanings.isSearched($0) ? $0 : nil } }
+        func entry(_ id: MemoryEntry.ID) throws -> MemoryEntry? {
+            try store.entry(id).flatMap { meanings.isSearched($0) && !$0.topic.hasImages ? $0 : nil }
+        }
         if let match = result.match, let near = try entry(match.id) {
             // Another entry of that question, such as the owner's, may come first.
             let first =

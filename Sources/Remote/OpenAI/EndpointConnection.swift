@@ -117,7 +117,9 @@ struct EndpointConnection: Sendable {
     }
 
     private func encoded(_ request: EndpointRequest) throws -> Data {
-        do { return try request.json() } catch {
+        do { return try request.json() } catch let error as ImageSourceError {
+            throw OpenAIError.request(error.description)
+        } catch {
             throw OpenAIError.request("a request cannot be encoded: \(error); does it contain NaN or infinity?")
         }
     }

@@ -76,9 +76,7 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
     var fields: [(field: RequestField, value: any Encodable)] {
         var fields: [(RequestField, any Encodable)] = [(.model, model)]
         switch prompt {
-        case .messages(let messages):
-            let written = messages.enumerated().map { thoughts[$0, default: Thoughts()].added(to: $1.members, in: dialect) }
-            fields.append((.messages, written))
+        case .messages(let all): fields.append((.messages, SentMessages(messages: all, thoughts: thoughts, dialect: dialect)))
         case .text(let text): fields.append((.prompt, text))
         }
         func add(_ field: RequestField, _ value: any Encodable, if isWanted: Bool = true) {
@@ -112,5 +110,28 @@ struct EndpointRequest: Encodable, Sendable, Hashable {
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         return try encoder.encode(self).dropLast() + Data((verbatim.map { "," + $0 }.joined() + "}").utf8)
+    }
+}
+
+/// The messages of a request, whose images are loaded only when it is encoded.
+private struct SentMessages: Encodable {
+    let messages: [ChatMessage]
+    let thoughts: [Int: Thoughts]
+    let dialect: EndpointDialect
+
+    /// Encodes the messages; the API takes no images in the results of tools, so a user's message after those shows them.
+    func encode(to encoder: any Encoder) throws {
+        var container = encoder.unkeyedContainer()
+        var postponed: [ImageID] = []
+        for (index, var message) in messages.enumerated() {
+            if message.role == .tool {
+                postponed += message.content.images
+                message.content = message.content.replacingImages { _ in "[the image follows]" }
+            }
+            try container.encode(thoughts[index, default: Thoughts()].added(to: try message.membersWithImages(), in: dialect))
+            guard !postponed.isEmpty, messages.dropFirst(index + 1).first?.role != .tool else { continue }
+            try container.encode(ChatMessage(role: .user, content: postponed.map(\.mark).joined()))
+            postponed = []
+        }
     }
 }

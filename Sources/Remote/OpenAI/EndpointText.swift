@@ -10,6 +10,8 @@ struct EndpointText: RemoteText {
     let form: OpenAIOptions.Form
     let pieces = TokenPieces()
 
+    private static let needsChat = "the prompt has an image, which text completions cannot carry; use the endpoint's chat API"
+
     /// The largest possible value: the endpoint has its own tokens, and reports a prompt that is too long.
     var contextLength: Int { Int(TokenID.max) }
 
@@ -25,7 +27,10 @@ struct EndpointText: RemoteText {
 
     /// In chat, the conversation as JSON between two markers; for a model that continues texts, its transcript.
     func prompt(of conversation: AskedConversation) throws -> [TokenID] {
-        guard form == .chat else { return encode(conversation.transcript) }
+        guard form == .chat else {
+            if conversation.hasImages { throw ConversationRefusal.images(Self.needsChat) }
+            return encode(conversation.transcript)
+        }
         let encoder = JSONEncoder()
         encoder.outputFormatting = .sortedKeys
         return [TokenPieces.conversation] + (try encoder.encode(conversation)).map { TokenID($0) } + [TokenPieces.reply]
@@ -54,7 +59,11 @@ struct EndpointText: RemoteText {
     /// - Throws: `OpenAIError.request` if the prompt is empty, or ends in a partial reply, which no endpoint is known to continue.
     func prompt(of tokens: [TokenID]) throws(OpenAIError) -> EndpointRequest.Prompt {
         guard !tokens.isEmpty else { throw .request("a prompt has no tokens; an endpoint needs at least one") }
-        guard form == .chat else { return .text(decode(tokens)) }
+        guard form == .chat else {
+            let text = decode(tokens)
+            if text.hasImages { throw .request(Self.needsChat) }
+            return .text(text)
+        }
         guard let (asked, rest) = try conversation(in: tokens) else { return .messages(try messages(of: tokens)) }
         return .messages(ChatMessage.all(of: asked.turns) + (try messages(of: rest, from: nil)))
     }

@@ -1,3 +1,4 @@
+import Autodidact
 package import Texts
 
 extension RowFile.Row {
@@ -32,10 +33,12 @@ extension RowFile.Row {
                 throw .notJSON(column: error.column, found: error.found, expected: error.expected)
             }
         }
-        // A byte order mark begins with this byte, or is escaped.
+        // A byte order mark and the mark of an image begin with this byte, or are escaped.
         let mayHaveMarks = row.utf8.contains { $0 == 0xEF || $0 == UInt8(ascii: "\\") }
         guard case .object(let members) = mayHaveMarks ? node.withoutByteOrderMarks : node else { throw .notAnObject(found: node.name) }
-        return JSONNode.keepingOrder(members, written: row)
+        let ordered = JSONNode.keepingOrder(members, written: row)
+        guard mayHaveMarks, case .object(let escaped) = JSONNode.object(ordered).escapingImageMarks else { return ordered }
+        return escaped
     }
 
     /// Whether a line may be a row of a table, with an answer at its end; the comma of a sentence separates nothing.
@@ -64,7 +67,8 @@ extension JSONNode {
         guard case .string(let text) = self, let first = text.first, let last = text.last, ["[]", "{}"].contains("\(first)\(last)") else {
             return self
         }
-        return (try? JSONNode.read(text, keepsNumbers: true)) ?? PythonLiteral.read(text) ?? self
+        let value = (try? JSONNode.read(text, keepsNumbers: true)) ?? PythonLiteral.read(text)
+        return (text.utf8.contains(UInt8(ascii: "\\")) ? value?.escapingImageMarks : value) ?? self
     }
 
     /// Whether it is an object with a speaker.

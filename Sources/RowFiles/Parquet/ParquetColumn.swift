@@ -5,6 +5,7 @@ struct ParquetColumn {
     let leaf: ParquetLeaf
     private let codec: ParquetCodec
     private let allowance: ReadingAllowance
+    private let images: ParquetImageSource?
     /// The file from the next page on.
     private var file: ByteReader
     /// The number of entries left in the remaining pages, and in the current page.
@@ -22,14 +23,17 @@ struct ParquetColumn {
     private(set) var definition = -1
 
     /// Opens a column chunk at its first entry.
+    ///
+    /// - Parameter images: The source of the pages, and the receiver of images; nil if `file` is whole.
     init(
-        _ leaf: ParquetLeaf, _ part: ParquetColumnChunk, in file: ByteReader, allowance: ReadingAllowance
+        _ leaf: ParquetLeaf, _ part: ParquetColumnChunk, in file: ByteReader, allowance: ReadingAllowance, images: ParquetImageSource?
     ) throws(ReadingFault) {
         if let obstacle = part.obstacle { throw .unsupported(obstacle) }
         (self.leaf, codec, self.allowance, self.file) = (leaf, part.codec, allowance, file)
         restOfPages = part.entries
         values = PlainValues(leaf.type, file)
-        _ = try self.file.take(part.start)
+        self.images = images
+        if let images { self.file = try images.pages(of: part) } else { _ = try self.file.take(part.start) }
         try advance()
     }
 
@@ -53,7 +57,11 @@ struct ParquetColumn {
     mutating func write(to line: inout [UInt8], atMost most: Int) throws(ReadingFault) -> Bool {
         let (value, start) = (try values.next(), line.count)
         if case .bytes(let bytes) = value, bytes.count > most, leaf.logicalType == .text { return false }
-        try line.appendJSON(value, as: leaf.logicalType)
+        if case .bytes(let bytes) = value, let reference = try images?.reference(to: bytes, in: leaf) {
+            line.appendText(ArraySlice(reference.utf8))
+        } else {
+            try line.appendJSON(value, as: leaf.logicalType)
+        }
         // The caller limits the size of rows, which does not cover bytes that are left out of them.
         if case .bytes(let bytes) = value, line.count - start < bytes.count { try allowance.spend(bytes.count) }
         try advance()

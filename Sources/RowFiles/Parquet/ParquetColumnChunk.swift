@@ -5,6 +5,8 @@ struct ParquetColumnChunk {
     private(set) var entries = 0
     /// The offset of its first page in the file.
     private(set) var start = 0
+    /// The bytes of its pages in the file.
+    private(set) var size = 0
     /// The reason why it cannot be read, as a clause; nil if it can.
     private(set) var obstacle: String?
 
@@ -21,6 +23,7 @@ struct ParquetColumnChunk {
                     codec = ParquetCodec(rawValue: number) ?? .none
                     if codec.rawValue != number { obstacle = "is compressed by the unknown codec \(number)" }
                 case 5: entries = try reader.integer(kind)
+                case 7: size = try reader.integer(kind)
                 case 9: data = try reader.integer(kind)
                 case 11: dictionary = try reader.integer(kind)
                 default: try reader.skip(kind)

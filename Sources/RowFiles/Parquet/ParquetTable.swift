@@ -30,15 +30,20 @@ enum ParquetTable {
 
     /// Passes the rows to `take` until that returns false; a file whose footer states too much is refused first.
     ///
-    /// - Parameter fileSize: The size of the file, of which `bytes` may be the start and the footer.
-    static func read(_ bytes: [UInt8], fileSize: Int, atMost most: Int, longestRow: Int, take: ([UInt8]) -> Bool) throws(TableFault) {
+    /// - Parameters:
+    ///   - fileSize: The size of the file, of which `bytes` may be the start and the footer.
+    ///   - images: The source of the pages, if only a file that may have images is to be read.
+    static func read(
+        _ bytes: [UInt8], fileSize: Int, atMost most: Int, longestRow: Int, images: ParquetImageSource? = nil, take: ([UInt8]) -> Bool
+    ) throws(TableFault) {
         // Enough for the encoded form of rows of that size, and for bytes that are left out of rows, such as images.
         let allowance = 4 * min(max(most, 0), 1 << 40) + 2 * fileSize + 1 << 20
         var (groups, rest) = (try ParquetFooter(bytes, allowance: ReadingAllowance(allowance)), most)
+        if images != nil && !groups.schema.columns.contains(where: ParquetImageSource.isBinary) { return }
         let stated = try groups.totals()
         if stated.rows > mostRows { throw TableFault(reason: "is a Parquet file of more than \(mostRows) rows", statedRows: stated.rows) }
         if stated.bytes > allowance { throw TableFault(.tooLarge) }
-        while var group = try groups.next() {
+        while var group = try groups.next(images: images) {
             do {
                 while let row = try group.next(atMost: min(rest, longestRow)) {
                     rest -= row.count
@@ -55,7 +60,7 @@ enum ParquetTable {
 private struct ParquetFooter {
     private let file: ByteReader
     private let allowance: ReadingAllowance
-    private let schema: ParquetSchema
+    let schema: ParquetSchema
     /// Positioned at the metadata of the next row group.
     private var reader: ThriftReader
     /// Positioned at the list of keys and values; nil if the file has none.
@@ -139,7 +144,7 @@ private struct ParquetFooter {
     }
 
     /// The next row group; nil after the last.
-    mutating func next() throws(TableFault) -> ParquetRowGroup? {
+    mutating func next(images: ParquetImageSource?) throws(TableFault) -> ParquetRowGroup? {
         if rest == 0 { return nil }
         rest -= 1
         var (count, parts) = (0, [ParquetColumnChunk]())
@@ -160,7 +165,7 @@ private struct ParquetFooter {
         var columns: [ParquetColumn] = []
         for (leaf, part) in zip(schema.columns, parts) {
             do throws(ReadingFault) {
-                columns.append(try ParquetColumn(leaf, part, in: file, allowance: allowance))
+                columns.append(try ParquetColumn(leaf, part, in: file, allowance: allowance, images: images))
             } catch {
                 throw TableFault(error, column: leaf)
             }

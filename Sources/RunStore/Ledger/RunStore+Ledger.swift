@@ -29,6 +29,7 @@ extension RunStore {
         try database.write("commit generation \(generation.number) of run \(runID)") { db in
             var run = try openRun(runID, in: db)
             try check(generation, episodes: episodes, promoted: promoted, against: run)
+            try keepImages(of: episodes, in: runID)
             let artifactTable = ArtifactTable(db: db, folder: artifacts)
             let parent = run.incumbent.weights
             if let promoted {

@@ -28,7 +28,7 @@ extension RunStore {
             return try SystemDisk().contents(of: folder)
         }
         let own = present.filter { name in
-            (folders + ["artifacts", "locks", "reports", "erased"]).contains(name)
+            (folders + ["artifacts", "locks", "reports", "erased", UseStore.imagesName]).contains(name)
                 || ["runs.sqlite", UseStore.fileName].contains(where: name.hasPrefix)
         }
         try OwnerAccess.restrict(own + (own.count == present.count ? ["."] : []), in: folder)

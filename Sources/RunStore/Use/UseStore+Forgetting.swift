@@ -49,6 +49,7 @@ extension UseStore {
             try editor.db.run("INSERT INTO memory_words (memory_words) VALUES ('optimize')")
             let reason = "its error message was removed, since it may quote a forgotten lesson"
             try editor.db.run("UPDATE learning_round SET reason = ? WHERE outcome = 'failed'", [reason])
+            try removeUnusedImages(in: editor.db)
         }
         try database.purge("remove forgotten words")
     }

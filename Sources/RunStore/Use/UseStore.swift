@@ -34,6 +34,7 @@ public struct UseStore: Sendable {
         path = file.path
         database = try StoreDatabase(file: file, isExpected: false, format: UseTables.format)
         try OwnerAccess.restrict(["", "-wal", "-shm"].map { Self.fileName + $0 }, in: folder)
+        if images.exists { images.register() }
     }
 
     /// Whether the store in a folder has records of use.
@@ -83,6 +84,7 @@ extension UseStore {
         try edit("keep answers") { editor in
             let newest = "(SELECT coalesce(max(key), 0) FROM answer)"
             let before = try Int.fetchOne(editor.db, sql: "SELECT \(newest)") ?? 0
+            try images.keep(answers.flatMap(\.answer.question.images))
             let topics = try answers.flatMap { try editor.add($0.answer, verdict: $0.verdict, completes: $0.completes) }
             if learning { for topic in Set(topics).sorted() { try editor.refresh(topic, reweighing: true) } }
             // Only the answers that have just become too old are looked at.
@@ -91,6 +93,8 @@ extension UseStore {
                 DELETE FROM answer WHERE key > ?1 - ?2 AND key <= \(newest) - ?2 AND is_right IS NULL
                     AND NOT EXISTS (SELECT 1 FROM feedback WHERE feedback.answer = answer.key)
                 """, [before, Self.mostUnjudged])
+            // Reading all rows takes long, so the images of those answers go with every thousandth.
+            if before > Self.mostUnjudged, before / 1_000 != (before + answers.count) / 1_000 { try removeUnusedImages(in: editor.db) }
         }
     }
 

@@ -26,7 +26,7 @@ struct CommandAnswer: Sendable, Hashable {
             throw .unknownField(unknown, known: Self.fields)
         }
         if let id, let value = members["id"], value != .string(id) { throw .otherID(found: value.text, expected: id) }
-        let feedback = try Self.text(members["feedback"], field: "feedback") ?? ""
+        let feedback = try Self.text(members["feedback"], field: "feedback")?.escapingImageMarks ?? ""
         let (correct, score) = (try Self.truth(members["correct"]), try Self.score(members["score"]))
         if let reason = try Self.text(members["unscorable"], field: "unscorable") {
             if reason.isEmpty { throw .wrongType(field: "unscorable", found: "\"\"", expected: "a text that says why") }

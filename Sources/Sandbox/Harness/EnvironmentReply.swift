@@ -1,4 +1,5 @@
 import Autodidact
+import ImageFiles
 import Texts
 
 /// An environment's reply to `reset` or `step`: one line, parsed strictly, because a misread field would become a reward.
@@ -21,7 +22,7 @@ struct EnvironmentReply: Sendable, Hashable {
     /// Parses the reply to `reset`.
     init(toReset line: [UInt8]) throws(EnvironmentReplyError) {
         let fields = try ReplyFields(line, known: ["observation", "system", "unscorable", "reward", "done"])
-        (observation, system, verdict) = (fields.observation, try fields.text("system"), try fields.verdict)
+        (observation, system, verdict) = (try fields.observation(), try fields.text("system"), try fields.verdict)
         (reward, feedback, isDone) = (nil, "", verdict != nil)
         if isDone { return }
         let (isOver, paid) = (try fields.truth("done") ?? false, try fields.reward ?? 0)
@@ -36,7 +37,7 @@ struct EnvironmentReply: Sendable, Hashable {
     /// Parses the reply to `step`.
     init(toStep line: [UInt8]) throws(EnvironmentReplyError) {
         let fields = try ReplyFields(line, known: ["observation", "reward", "done", "truncated"] + ReplyFields.ofVerdict)
-        (observation, system, reward, verdict) = (fields.observation, nil, try fields.reward, try fields.verdict)
+        (observation, system, reward, verdict) = (try fields.observation(), nil, try fields.reward, try fields.verdict)
         feedback = try fields.text("feedback")?.collapsingSpace.shown ?? ""
         let isDeclaredDone = try fields.truth("done")
         let isTruncated = try fields.truth("truncated") ?? false
@@ -108,7 +109,7 @@ struct ReplyFields {
             let fault = CommandAnswerError.notJSON(line: text, column: error.column, found: error.found, expected: error.expected)
             throw EnvironmentReplyError(fault.description + remedy)
         }
-        guard case .object(let all) = node else {
+        guard case .object(let all) = node.escapingImageMarks else {
             throw EnvironmentReplyError("\(CommandAnswerError.notAnObject(found: node.text))\(remedy)")
         }
         if let unknown = all.keys.filter({ !known.contains($0) }).min() {
@@ -117,7 +118,25 @@ struct ReplyFields {
         members = all.filter { $0.value != .null }
     }
 
-    fileprivate var observation: String? { members["observation"].map { if case .string(let text) = $0 { text } else { $0.text } } }
+    /// A text, a list of content parts with an image, or any other value as JSON.
+    fileprivate func observation() throws(EnvironmentReplyError) -> String? {
+        guard let value = members["observation"] else { return nil }
+        if case .string(let text) = value { return text }
+        guard case .array(let elements) = value, elements.contains(where: { $0[["type"]] == .string("image_url") }) else { return value.text }
+        var parts: [ContentPart] = []
+        for element in elements {
+            if let image = ImagePart(element) {
+                do throws(ImageFault) { parts.append(.image(try ImageSpool.shared.add(try image.embeddedBytes()))) } catch {
+                    throw EnvironmentReplyError("an image of its 'observation' cannot be used: \(error)")
+                }
+            } else if case .string(let text)? = element[["text"]] {
+                parts.append(.text(text))
+            } else {
+                throw EnvironmentReplyError("a part of its 'observation' is neither text nor image; give parts as OpenAI's messages have them")
+            }
+        }
+        return String(messageParts: parts)
+    }
 
     fileprivate var reward: Double? {
         get throws(EnvironmentReplyError) {

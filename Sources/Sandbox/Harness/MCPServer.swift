@@ -1,4 +1,5 @@
 package import Autodidact
+import ImageFiles
 import Synchronization
 import Texts
 
@@ -159,15 +160,24 @@ package final class MCPServer: Toolbox {
                 "\(name) answered a call with the result type '\(kind.shown)'; only tools that need no further input can be used")
         }
         let blocks: [JSONNode] = if case .array(let blocks)? = result[["content"]] { blocks } else { [] }
-        var parts = blocks.map { block in
+        var parts: [ContentPart] = []
+        for block in blocks {
+            do throws(ImageFault) {
+                if let image = ImagePart(block) {
+                    parts.append(.image(try ImageSpool.shared.add(try image.embeddedBytes())))
+                    continue
+                }
+            } catch {
+                return .failure("\(name) answered a call with an image that cannot be used: \(error)")
+            }
             let uri = block.string(at: "uri") ?? block.string(at: "resource", "uri")
             let label = [block.string(at: "type"), uri ?? block.string(at: "mimeType")].compactMap(\.self).joined(separator: " ")
-            return block.string(at: "text") ?? block.string(at: "resource", "text") ?? "[\(label): not shown]"
+            parts.append(.text(block.string(at: "text") ?? block.string(at: "resource", "text") ?? "[\(label): not shown]"))
         }
         if !blocks.contains(where: { $0[["text"]] != nil }), let structured = result[["structuredContent"]], structured != .null {
-            parts.append(structured.text)
+            parts.append(.text(structured.text))
         }
-        let text = parts.joined(separator: "\n")
+        let text = String(messageParts: parts)
         return result[["isError"]] == .bool(true) ? .error(text) : .output(text)
     }
 }

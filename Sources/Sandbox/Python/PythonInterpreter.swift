@@ -23,7 +23,7 @@ package final class PythonInterpreter: Sendable {
     }
 
     private func result(of program: SandboxedProgram) -> ToolResult {
-        let printed = program.output + program.errors
+        let printed = (program.output + program.errors).escapingImageMarks
         let text = String(printed.dropLast(printed.last?.isNewline == true ? 1 : 0))
         func stopped(_ reason: String) -> ToolResult { .error(text.isEmpty ? reason : "\(reason), after this output:\n\(text)") }
         switch program.ending {

@@ -47,6 +47,8 @@ package enum AnswerSource<Engine: GenerationEngine>: Sendable {
             throw .stopping
         } catch let error as APIError {
             throw error
+        } catch ConversationRefusal.images(let reason) {
+            throw .invalid(reason, parameter: plan.asked.endpoint.promptName, code: "invalid_value")
         } catch let error as any UpstreamError {
             throw APIError(error)
         } catch let error as FeedbackFailed {

@@ -1,4 +1,6 @@
 import Autodidact
+import HTTPTypes
+import ImageFiles
 import Texts
 
 // The parameter `messages`.
@@ -42,7 +44,7 @@ extension ConversationTurn {
         guard let content else {
             throw .invalid("'\(place).content' is missing", parameter: "\(place).content", code: "missing_required_parameter")
         }
-        self.init(speaker, try Self.text(content, at: "\(place).content"))
+        try self.init(speaker, content: content, at: "\(place).content")
         if speaker == .assistant { self.calls = calls } else if !calls.isEmpty { members["tool_calls"] = .null }
         name = try Self.string(&members, "name", at: place)
         if speaker == .tool { callID = try Self.string(&members, "tool_call_id", at: place) }
@@ -60,23 +62,36 @@ extension ConversationTurn {
         return text
     }
 
-    /// Parses content: a string, or text parts, which are joined by line breaks.
-    static func text(_ content: JSONNode, at place: String) throws(APIError) -> String {
-        if case .string(let text) = content { return text }
-        guard case .array(let parts) = content else { throw .wrongType(place, is: content, expected: "a string or an array of text parts") }
-        var texts: [String] = []
+    /// Parses content: a string, or parts with texts, which are joined by line breaks, and with images as data URLs.
+    private init(_ speaker: Speaker, content: JSONNode, at place: String) throws(APIError) {
+        if case .string(let text) = content {
+            self.init(speaker, text)
+            return
+        }
+        guard case .array(let parts) = content else { throw .wrongType(place, is: content, expected: "a string or an array of parts") }
+        var read: [ContentPart] = []
+        var images: [ImageAttachment] = []
         for (index, part) in parts.enumerated() {
+            if let image = ImagePart(part), image.source != nil, speaker == .user || speaker == .tool {
+                do { images.append(ImageAttachment(try image.embeddedBytes())) } catch {
+                    throw APIError(error, at: "\(place)[\(index)]")
+                }
+                read.append(.image(images[images.count - 1].id))
+                continue
+            }
             guard case .object(var members) = part, case .string(let type)? = members.removeValue(forKey: "type"),
                 case .string(let text)? = members.removeValue(forKey: type == "refusal" ? type : "text"),
                 ["text", "refusal", "input_text", "output_text"].contains(type),
                 members.allSatisfy({ $0.value == .null || ignoredInParts.contains($0.key) })
             else {
                 throw .unsupported(
-                    "\(place)[\(index)]", "must be a part of the form {\"type\": \"text\", \"text\": …}: the model accepts only text")
+                    "\(place)[\(index)]",
+                    "must be a part of the form {\"type\": \"text\", \"text\": …}, or in a user's message an image with its data URL")
             }
-            texts.append(text)
+            read.append(.text(text))
         }
-        return texts.joined(separator: "\n")
+        self.init(speaker, String(messageParts: read))
+        attachments = images
     }
 
     /// Parses the tool calls of an assistant message.
@@ -92,6 +107,17 @@ extension ConversationTurn {
             calls.append(try ToolCall(function, id: call["id"], at: "\(place)[\(index)].function"))
         }
         return calls
+    }
+}
+
+extension APIError {
+    /// The error for an image part.
+    fileprivate init(_ fault: ImageFault, at place: String) {
+        let message = "the image in '\(place)' cannot be used: \(fault)"
+        self =
+            fault.isOfMachine
+            ? APIError(status: .internalServerError, message: message, type: "server_error", code: nil, retryAfter: nil)
+            : .invalid(message, parameter: place, code: "invalid_image")
     }
 }
 
@@ -135,7 +161,7 @@ extension ConversationTurn {
                 if turns.last?.speaker != .assistant { turns.append(ConversationTurn(.assistant, "")) }
                 turns[turns.count - 1].calls.append(try ToolCall(item, id: item["call_id"], at: place))
             case .string("function_call_output"):
-                var turn = ConversationTurn(.tool, try text(item["output"] ?? .null, at: "\(place).output"))
+                var turn = try ConversationTurn(.tool, content: item["output"] ?? .null, at: "\(place).output")
                 if case .string(let id)? = item["call_id"] { turn.callID = id }
                 turns.append(turn)
             // Clients send back the reasoning items of other models; models here reason within their answers.

@@ -1,3 +1,4 @@
+import Autodidact
 import Texts
 
 /// The JSON parameters of a request, read by name and type; those that remain unread are rejected at the end.
@@ -14,14 +15,14 @@ struct RequestFields {
         }
         let node: JSONNode
         do {
-            node = try JSONNode.read(text)
+            node = try JSONNode.read(text).escapingImageMarks
         } catch {
             throw .invalid(
                 "the body is not valid JSON: line \(error.line), column \(error.column): expected \(error.expected.shown), found "
                     + error.found.shown)
         }
         guard case .object(let members) = node else { throw .invalid("the body must be a JSON object, not \(node.apiKind)") }
-        self.text = text
+        self.text = text.escapingImageMarks
         // A null parameter counts as absent.
         unread = members.filter { $0.value != .null }
     }

@@ -106,17 +106,24 @@ package actor ServedPredictor {
         while !queue.isEmpty {
             let batch = queue
             queue = []
-            do {
-                var rest = try await predict(batch.flatMap { $0.conversations })[...]
-                for waiter in batch {
-                    waiter.continuation.resume(returning: Array(rest.prefix(waiter.conversations.count)))
-                    rest = rest.dropFirst(waiter.conversations.count)
-                }
-            } catch {
-                for waiter in batch { waiter.continuation.resume(throwing: error) }
-            }
+            await answer(batch)
         }
         isComputing = false
+    }
+
+    private func answer(_ batch: [Waiter]) async {
+        do {
+            var rest = try await predict(batch.flatMap { $0.conversations })[...]
+            for waiter in batch {
+                waiter.continuation.resume(returning: Array(rest.prefix(waiter.conversations.count)))
+                rest = rest.dropFirst(waiter.conversations.count)
+            }
+        } catch is ConversationRefusal where batch.count > 1 {
+            // A request that the model refuses, such as one with an image, must not fail the others.
+            for waiter in batch { await answer([waiter]) }
+        } catch {
+            for waiter in batch { waiter.continuation.resume(throwing: error) }
+        }
     }
 }
 

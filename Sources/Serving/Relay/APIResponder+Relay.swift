@@ -11,7 +11,7 @@ enum SourcedAnswer: Sendable {
 
 // The requests that a relay passes on as the client wrote them.
 extension APIResponder {
-    /// Passes on a request that the server cannot read, such as one with an image; it gets no notes, and is not recorded.
+    /// Passes on a request that the server cannot read, such as one with the address of an image; it gets no notes, and is not recorded.
     ///
     /// - Returns: Nil if the server is no relay, or must read the request to answer it.
     func forward(unread body: [UInt8], for endpoint: CompletionRequest.Endpoint, head: HTTPRequest) async throws(APIError) -> Response? {

@@ -164,6 +164,8 @@ extension JSONObjectText {
         if noted.turns == asked.turns { return true }
         let dialogue = asked.turns.drop { $0.speaker == .system }
         guard noted.turns.suffix(dialogue.count) == dialogue else { return false }
+        // Examples with images are sent by the policy, which can report one that is lost.
+        if noted.turns.dropLast(dialogue.count).contains(where: \.text.hasImages) { return false }
         let name = forResponses ? "input" : "messages"
         let written = elements(of: name) ?? [#"{"role":"user","content":\#(self[name] ?? "null")}"#]
         let kept = written.drop { [.string("system"), .string("developer")].contains(JSONObjectText($0)?.value(of: "role")) }

@@ -1,4 +1,5 @@
 import Autodidact
+import ImageFiles
 import Synchronization
 import Texts
 
@@ -61,6 +62,20 @@ struct RowConversation: Sendable, Hashable {
     var question: String {
         get { asked.turns.last { $0.speaker == .user }?.text ?? "" }
         set { if let place = asked.turns.lastIndex(where: { $0.speaker == .user }) { asked.turns[place].text = newValue } }
+    }
+
+    /// Puts images in the places of their placeholders if there is one for each, and else before the user's first text.
+    mutating func show(_ images: [ImageID]) {
+        let users = asked.turns.indices.filter { asked.turns[$0].speaker == .user }
+        let pieces = users.map { asked.turns[$0].text.split(separator: JobColumns.imagePlaceholder, omittingEmptySubsequences: false) }
+        guard pieces.joined().count - pieces.count == images.count else {
+            asked.turns[users[0]].text = images.map(\.mark).joined() + asked.turns[users[0]].text
+            return
+        }
+        var rest = images[...]
+        for (place, texts) in zip(users, pieces) {
+            asked.turns[place].text = texts.dropFirst().reduce(String(texts[0])) { $0 + rest.removeFirst().mark + $1 }
+        }
     }
 
     /// Leaves out the first message if it is this system message.
@@ -140,9 +155,9 @@ struct RowConversation: Sendable, Hashable {
         }
     }
 
-    private static let textFields: Set = ["instruction", "instructions", "input"]
+    private static let textFields: Set = ["instruction", "instructions", "input", "images", "image"]
     private static let requestFields: Set = [
-        "history", "images", "image", "audios", "videos", "documents", "tool_calls", "tool_choice", "response_format",
+        "history", "audios", "videos", "documents", "tool_calls", "tool_choice", "response_format",
     ]
 
     /// The definitions of tools as chat templates get them; nil if the value is not a list of functions.
@@ -245,19 +260,27 @@ extension RowConversation {
         return turn
     }
 
-    /// The text of a message: itself, its parts on a line each, or a tool's result as JSON.
+    /// The text of a message: itself, its texts on a line each with its images, or a tool's result as JSON.
     private static func text(of content: JSONNode, by speaker: ConversationTurn.Speaker, field: String) throws(TaskFileFault) -> String {
         if case .string(let text) = content { return text }
         if case .array(let parts) = content {
-            let texts = parts.compactMap { part -> String? in
+            let read = parts.compactMap { part -> ContentPart? in
+                // `RowImages` has put a reference into each part whose image it has read.
+                if speaker != .assistant, case .string(let source)? = ImagePart(part)?.source {
+                    return ImageID(reference: source).map(ContentPart.image)
+                }
                 guard case .string(let text)? = part[["text"]] ?? part[["value"]], case .string(let type)? = part[["type"]] else {
                     return nil
                 }
-                return ["text", "input_text", "output_text"].contains(type) ? text : nil
+                return ["text", "input_text", "output_text"].contains(type) ? .text(text) : nil
             }
-            if texts.count == parts.count { return texts.joined(separator: "\n") }
+            if read.count == parts.count { return String(messageParts: read) }
         }
         guard speaker != .tool else { return JSONNode.spaced(content.text) }
+        if content.elements?.contains(where: { ImagePart($0) != nil }) == true {
+            let place = speaker == .assistant ? "an assistant's message" : "a message, but only text is read here"
+            throw .unreadable(field: field, problem: "there is an image in \(place); remove the image, or leave the row out")
+        }
         throw .wrongType(field: field, found: "a list", expected: "text, or messages with a role and a text as content")
     }
 

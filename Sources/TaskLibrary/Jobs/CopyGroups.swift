@@ -8,9 +8,34 @@ struct CopyGroups {
     private let groups: [Int]
     /// For each prompt, a hash of its answer and its words without identifiers; nil if those words also occur with another answer.
     private let wordings: [UInt64?]
+    /// For each prompt, a digest that is equal for equal images and near copies; empty if the job has no images.
+    private(set) var pictures: [String?] = []
 
     /// Groups prompts, each given as the rows of its twins.
     init(_ prompts: [[Job.Row]], in header: Job.Header) {
+        if header.hasImages {
+            self.init(withImages: prompts)
+        } else {
+            self.init(ofTexts: prompts, in: header)
+        }
+    }
+
+    /// Groups prompts that have the same answer and text, and near copies as their images.
+    private init(withImages prompts: [[Job.Row]]) {
+        let copies = ImageCopies(prompts.flatMap { $0[0].prompt.images })
+        var firsts: [[String]: Int] = [:]
+        groups = prompts.enumerated().map { index, twins in
+            guard let row = twins.first(where: { $0.reference != nil }) else { return index }
+            let key = [JSONLTask.folded(copies.canonical(row.prompt)), row.reference ?? ""]
+            if firsts[key] == nil { firsts[key] = index }
+            return firsts[key] ?? index
+        }
+        wordings = groups.map { _ in nil }
+        // Examples come before the image that is asked about.
+        pictures = prompts.map { copies.canonical($0[0].prompt).images.last?.digest }
+    }
+
+    private init(ofTexts prompts: [[Job.Row]], in header: Job.Header) {
         let found = NearCopies(
             prompts.map { twins in twins.first { $0.reference != nil }.map { Self.item(of: $0, in: header) } ?? ("", nil) })
         groups = found.groups

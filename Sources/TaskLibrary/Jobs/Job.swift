@@ -70,6 +70,12 @@ package struct Job: Sendable, Hashable {
         var tagSpelling: TagSpelling? {
             didSet { if tagSpelling != nil { autodidactJob = max(7, autodidactJob) } }
         }
+        /// True if some prompts show images.
+        ///
+        /// Such a job has format 9.
+        var showsImages: Bool? {
+            didSet { if showsImages == true { autodidactJob = max(9, autodidactJob) } }
+        }
         /// The form to which a language model's responses are held; nil if they are free.
         package var shape: ResponseShape?
 
@@ -168,7 +174,7 @@ package struct Job: Sendable, Hashable {
     package var rows: [Row]
 
     /// The newest format of job files: that of the header's fields, unless a kind has a newer one.
-    private static let newestFormat: Int = JobKind.allCases.reduce(8) { max($0, $1.traits.format) }
+    private static let newestFormat: Int = JobKind.allCases.reduce(9) { max($0, $1.traits.format) }
     private static let beginning = Array(#"{"autodidactJob":"#.utf8)
 
     /// Whether the bytes are those of a job file.

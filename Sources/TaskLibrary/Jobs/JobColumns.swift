@@ -5,6 +5,8 @@ package import Texts
 package struct JobColumns: Sendable, Hashable, Codable {
     /// The columns that make up the prompt; empty if the rows have a shape that task files know, such as `messages`.
     package var prompt: [String] = []
+    /// The columns of images, in the order in which the model sees them; empty if only messages have images, and nil for a job of text.
+    package var images: [String]?
     /// The column of the answer, or of the query; nil if it is inferred from the rows' fields.
     package var answer: String?
     /// The columns of an answer that has several, which `answer` then names with commas between them.
@@ -162,6 +164,7 @@ extension JobColumns {
 
     /// A row's conversation, without choices, tests or the shared system message, and the field that holds it.
     func question(in row: JobFields) throws(TaskFileFault) -> (conversation: RowConversation, field: String)? {
+        if case let shown = row.imageColumns, !shown.isEmpty { return try question(in: row, showing: shown.sorted()) }
         var stated: (field: String, value: JSONNode)
         if prompt.count > 1 {
             let parts = prompt.compactMap { column -> String? in
@@ -286,7 +289,12 @@ extension JobColumns {
     ) throws(JobError) {
         let rows = table.rows
         var finder = ColumnFinder(JobColumns(), in: table, file: file)
-        self = try finder.all(fields: fields, hasDatabase: hasDatabase, mayLackAnswers: mayLackAnswers, isLearned: isLearned)
+        if case let images = table.imageColumns, !images.isEmpty {
+            self = try Self.withImages(
+                images, of: table, in: file, fields: fields, hasDatabase: hasDatabase, mayLackAnswers: mayLackAnswers, remark: remark)
+        } else {
+            self = try finder.all(fields: fields, hasDatabase: hasDatabase, mayLackAnswers: mayLackAnswers, isLearned: isLearned)
+        }
         finder.remarks.forEach(remark)
         recordUse(in: finder.profiles)
         let respelled = (table.names + named).map { ($0, table.spelling(of: $0)) }.filter { $0.0 != $0.1 }

@@ -35,6 +35,8 @@ package struct JobReader {
         package var keepsColumns = false
         /// Whether the names that a file declares for its labels become part of the job.
         package var readsLabelNames = true
+        /// The metadata of the main file, if that is Parquet and `EmbeddedImages` has made its rows.
+        package var parquetFooter: [UInt8]?
         /// Whether the rows become goals of a harness, and are split again then.
         var areGoals = false
 
@@ -80,7 +82,8 @@ package struct JobReader {
         var calls = CallLog.Choice(
             job: options.loggedJob, template: options.learned?.columns.template,
             removesTemplate: options.removesTemplate && options.learned == nil)
-        let main = try ParsedFile(file, fields: fields, seconds: options.seconds, calls: calls)
+        let imageChoice = RowImages.Choice(fields, learned: options.learned?.columns)
+        let main = try ParsedFile(file, fields: fields, seconds: options.seconds, calls: calls, imageChoice: imageChoice)
         if options.loggedJob != nil, main.log == nil || calls.template != nil {
             let reason = main.log == nil ? "\(file.name) is not read as a log" : "--from fixes the job"
             throw JobError("--job would have no effect: \(reason); leave it out")
@@ -96,6 +99,7 @@ package struct JobReader {
         }
         job = Job(header: Job.Header(name: name, kind: .preferences, columns: JobColumns()), rows: [])
         if isPreferences {
+            try refuseImages(inPreferences: main)
             if options.verifier != nil { throw JobError("\(file.name): --verifier would have no effect on preferences; leave it out") }
             guard fields.prompt == nil && fields.answer == nil else {
                 throw JobError(
@@ -114,6 +118,7 @@ package struct JobReader {
         let table = ColumnTable(rows: all, written: main.columns)
         let remarks = try job.header.recognise(table, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
         notes += remarks.onColumns
+        try checkUnfoundImages(of: main)
         var doubt = remarks.onKind
         if options.verifier == nil, main.log != nil || options.taught != nil {
             let columns = job.header.columns
@@ -151,7 +156,8 @@ package struct JobReader {
         if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
-            let parsed = try ParsedFile(candidate, fields: fields, seconds: options.seconds, calls: calls)
+            let parsed = try ParsedFile(
+                candidate, fields: fields, seconds: options.seconds, calls: calls, imageChoice: RowImages.Choice(only: columns))
             let offered = approvedRows(of: parsed, fields: fields)
             let own = try await read(offered, of: parsed, by: reader).rows
             if test != nil, own.allSatisfy({ $0.reference == nil }) { try checkAnswerColumn(of: parsed, trainedOn: file.name) }
@@ -213,12 +219,12 @@ package struct JobReader {
         let place = places(in: main.file)
         if !options.areGoals && options.verifier == nil {
             trimEntities(place: place)
-            recordLabelNames(declaredIn: file)
+            recordLabelNames(declaredIn: (file.name, options.parquetFooter ?? file.bytes))
             recordTagSpelling(learned: learned?.tagSpelling)
             noteExtremeScores(place: place)
         }
         if isTrained, options.seconds != nil, let note = job.noteOnMissingCodec(place: place) { notes.append(note) }
-        if isTrained, let seconds = options.seconds, fields.prompt == nil, options.learned == nil, main.log == nil {
+        if isTrained, let seconds = options.seconds, fields.prompt == nil, options.learned == nil, main.log == nil, !job.header.hasImages {
             unusedFeatures = UnusedFeatures(of: job, in: table, sources: sources, seconds: seconds)
         }
         // `run`, which has no time limit, samples objects freely.
@@ -257,7 +263,7 @@ package struct JobReader {
         }
         notes += splits.notes(place: places(in: file))
         guard isTrained else { return }
-        if splits.keepsPassages { notes.append("rows on the same passage stay in one split") }
+        if splits.keepsPassages { notes.append("rows on the same \(job.header.hasImages ? "image" : "passage") stay in one split") }
         if let first = splits.untestedLabels.first {
             let count = splits.untestedLabels.count
             let (labels, them) = count == 1 ? ("the label", "it") : ("\(counted(count, "label")), such as", "them")
@@ -271,7 +277,12 @@ package struct JobReader {
     private mutating func split(_ rows: [Job.Row], test: [Job.Row]?, marks: SplitMarks = SplitMarks()) -> JobSplits {
         let purpose: JobSplits.Purpose =
             options.areGoals || job.header.harness != nil ? .playing : options.isTestOnly ? .testing : .training
-        let splits = JobSplits(withRehearsed(rows), test: test, header: job.header, marks: marks, known: options.known, purpose: purpose)
+        let all = withRehearsed(rows)
+        if (all + (test ?? [])).contains(where: \.prompt.hasImages) {
+            job.header.showsImages = true
+            job.header.columns.images = job.header.columns.images ?? []
+        }
+        let splits = JobSplits(all, test: test, header: job.header, marks: marks, known: options.known, purpose: purpose)
         job.rows = splits.rows
         hasCopies = !splits.copies.isEmpty
         if splits.trainedTestRows > 0 {

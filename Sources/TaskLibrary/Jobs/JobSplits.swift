@@ -57,7 +57,7 @@ struct JobSplits {
         let testPrompts = prompts(ofTest: test ?? [], in: header, known: known)
         let ordered = prompts(of: all, in: header, besides: testPrompts)
         // Questions on one passage share most of their words, and are kept together by that passage.
-        let seeksCopies = purpose != .playing && marks.passages.isEmpty
+        let seeksCopies = purpose != .playing && (marks.passages.isEmpty || header.hasImages)
         let alike = seeksCopies ? CopyGroups(ordered + testPrompts, in: header) : CopyGroups(distinct: ordered.count + testPrompts.count)
         let measurable = Self.measurable(among: ordered, of: all, marks: marks)
         // With fewer different prompts nothing could be measured, so their copies may cross splits.
@@ -65,7 +65,10 @@ struct JobSplits {
         let settled = SettledSplits(of: ordered, among: all, marks: marks, known: known, copies: joined)
         latestTested = settled.latestTested
         let leaders = joined.leaders(settled: settled.splits, measurable: Set(measurable), partsSettled: marks.isFromColumn)
-        let units = ordered.indices.map { Self.unit(of: ordered[$0], split: settled.splits[$0], header: header, marks: marks) }
+        let units = ordered.indices.map { index in
+            let picture = alike.pictures.isEmpty ? nil : alike.pictures[index]
+            return Self.unit(of: ordered[index], picture: picture, split: settled.splits[index], header: header, marks: marks)
+        }
         let answered = measurable.filter { leaders[$0] == $0 }
         let draw = Self.draw(units, of: ordered, answered: answered, settled: settled, hasTestFile: test != nil)
         keepsPassages = draw.keepsPassages
@@ -124,8 +127,9 @@ struct JobSplits {
         }
     }
 
-    private static func unit(of twins: [Job.Row], split: Split?, header: Job.Header, marks: SplitMarks) -> SplitDraw.Unit {
-        let passage: String? = twins[0].file == nil ? marks.passages[twins[0].line] : nil
+    /// - Parameter picture: The digest of the prompt's image, which keeps its questions together as a passage does.
+    private static func unit(of twins: [Job.Row], picture: String?, split: Split?, header: Job.Header, marks: SplitMarks) -> SplitDraw.Unit {
+        let passage: String? = picture ?? (twins[0].file == nil ? marks.passages[twins[0].line] : nil)
         let labels: [String] = twins.flatMap { Self.labels(of: $0, in: header) }.uniqued()
         return SplitDraw.Unit(split: split, labels: labels, passage: passage ?? ContentHash.hexadecimal(of: twins[0].prompt))
     }

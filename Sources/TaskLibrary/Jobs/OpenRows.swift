@@ -19,7 +19,7 @@ package struct OpenRows: Sendable {
     /// - Throws: `TaskFileError`, or `JobError` if the prompts cannot be found or an answer has several columns.
     package init(_ file: JobReader.File, test: JobReader.File?, fields: RowFields, learned: String?, seconds: Double) throws {
         func table(of file: JobReader.File) throws -> ColumnTable {
-            let parsed = try ParsedFile(file, fields: fields, seconds: seconds, calls: CallLog.Choice())
+            let parsed = try ParsedFile(file, fields: fields, seconds: seconds, calls: CallLog.Choice(), imageChoice: RowImages.Choice(fields))
             return ColumnTable(rows: parsed.rows.map(\.fields), written: parsed.columns)
         }
         let own = try table(of: file)
@@ -81,7 +81,7 @@ package struct TeacherAnswers: Sendable {
 
     /// The columns under which the rows are read with these answers.
     package var fields: RowFields {
-        RowFields(prompt: columns.prompt.isEmpty ? nil : columns.prompt.joined(separator: ","), answer: column)
+        RowFields(prompt: columns.prompt.isEmpty ? nil : columns.promptWithImages.joined(separator: ","), answer: column)
     }
 
     /// Nil if answers are the replies of messages.

@@ -12,6 +12,8 @@ struct ParsedFile {
     private(set) var columns: [String] = []
     /// Nil unless the file is the log of a model's use.
     private(set) var log: CallLog?
+    /// The reader that has found the columns of images.
+    private(set) var images = RowImages(among: [], of: nil, choice: RowImages.Choice(RowFields()))
     /// Remarks for the user.
     private(set) var notes: [String] = []
 
@@ -24,8 +26,9 @@ struct ParsedFile {
     /// - Parameters:
     ///   - seconds: The time limit; of a file that is too large for it, a random part is parsed.
     ///   - calls: The calls to take if the file is a log; it is read as any other file if the user has named its columns.
+    ///   - imageChoice: The columns that may be read as images.
     /// - Throws: `TaskFileError` for the first row that is not well-formed; `JobError` for a log that cannot be learned.
-    init(_ content: JobReader.File, fields: RowFields, seconds: Double?, calls: CallLog.Choice) throws {
+    init(_ content: JobReader.File, fields: RowFields, seconds: Double?, calls: CallLog.Choice, imageChoice: RowImages.Choice) throws {
         let named = [fields.prompt, fields.answer].compactMap(\.self).flatMap { $0.lowercased().split(separator: ",").map(String.init) }
         let known = ColumnNames(whole: JobColumns.usualNames.union(named), infersNames: true)
         file = try RowFile(content.bytes, named: content.name, columns: known)
@@ -42,6 +45,7 @@ struct ParsedFile {
             let place = file.unit.place(first.line, in: file.name)
             notes.append("\(counted(faults.count, "row")) left out that cannot be read (\(place): \(first.fault))")
         }
+        try readImages(imageChoice, isLog: isLog)
         if let names = file.inferredNames {
             notes.append(
                 "\(file.name) has no header, so its columns are called \(JobColumns.listed(names)); if that is wrong, name them in a "
@@ -66,6 +70,19 @@ struct ParsedFile {
         if let first = parse(file.rows).first {
             throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: 0)
         }
+    }
+
+    /// Reads the images of the rows; a few rows with a faulty image are left out with a note, and any number of a log's.
+    private mutating func readImages(_ choice: RowImages.Choice, isLog: Bool) throws {
+        images = RowImages(among: isLog ? [] : rows.map(\.fields.members), of: file.name, choice: choice)
+        let (usable, faults) = try Self.reading(images, in: rows, of: file)
+        rows = usable
+        guard let first = faults.first else { return }
+        guard isLog && !usable.isEmpty || TaskRows.mayOmit(faults.count, besides: usable.count) else {
+            throw TaskFileError(file: file.name, line: first.line, unit: file.unit, fault: first.fault, others: faults.count - 1)
+        }
+        let place = file.unit.place(first.line, in: file.name)
+        notes.append("\(counted(faults.count, "row")) left out whose image cannot be used (\(place): \(first.fault))")
     }
 
     /// Makes these the rows, and returns the faults of those that are not well-formed.

@@ -23,6 +23,7 @@ extension Job.Header {
     /// - Parameter instruction: The model's whole system message, which begins with the user's own.
     package func question(in inquiry: Inquiry, instruction: String) -> AskedConversation? {
         let request = inquiry.conversation
+        if request.hasImages != hasImages { return nil }
         if columns.template != nil { return columns.question(inLogged: request, format: RequestedFormat(schema: inquiry.format)) }
         let system = request.turns.filter { $0.speaker == .system }.map(\.text.withoutOuterSpace).joined(separator: "\n\n")
         guard system.isEmpty || (instruction + "\n\n").hasPrefix(system + "\n\n"), request.tools == nil || kind == .toolCalls else {

@@ -9,7 +9,7 @@ struct LoggedCall {
         case cut = "cut off at the token limit"
         case withheld = "refused or filtered"
         case redacted = "without their content"
-        case unreadable = "with images, missing turns or an unknown form"
+        case unreadable = "with missing turns or an unknown form"
         case shortened = "shortened by the logging library"
         case empty = "with an empty answer"
 

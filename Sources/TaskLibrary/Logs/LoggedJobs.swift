@@ -1,7 +1,7 @@
 import Autodidact
 import Texts
 
-/// Tells the jobs in one log apart by their tools, response formats and system messages, and by the openings of their users' messages.
+/// Tells the jobs in one log apart by their tools, images, response formats and system messages, and by the openings of users' messages.
 enum LoggedJobs {
     /// The share of their words that the system messages of one job have in common, as its versions do.
     private static let leastOverlap = 0.6
@@ -19,11 +19,14 @@ enum LoggedJobs {
             let system: Int
             let tools: [String]
             let format: RequestedFormat?
+            let hasImages: Bool
         }
         let systems = systemClusters(of: requests)
         let frequent = formats.tally.filter { $0.value >= fewestSharing(among: requests.count) || $0.key == .unknown }
         let coarse = Dictionary(grouping: requests.indices) {
-            Key(system: systems[$0], tools: requests[$0].toolNames, format: frequent[formats[$0]] == nil ? nil : formats[$0])
+            Key(
+                system: systems[$0], tools: requests[$0].toolNames, format: frequent[formats[$0]] == nil ? nil : formats[$0],
+                hasImages: requests[$0].hasImages)
         }
         return coarse.values.flatMap { byOpening($0, in: requests) }.sorted { ($1.count, $0[0]) < ($0.count, $1[0]) }
     }

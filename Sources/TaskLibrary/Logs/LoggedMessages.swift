@@ -67,7 +67,7 @@ enum LoggedMessages {
     }
 
     private static func result(_ value: JSONNode?) -> JSONNode {
-        let isText = value?.elements?.allSatisfy { $0[["text"]] != nil && $0[["type"]] != nil } == true
+        let isText = value?.elements?.allSatisfy { $0[["text"]] ?? $0[["image_url"]] != nil && $0[["type"]] != nil } == true
         return .object(["role": .string("tool"), "content": isText ? value ?? .null : .string(value?.anything ?? "")])
     }
 }

@@ -35,6 +35,8 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
     /// Whether system messages have further sentences, and whether dialogues have further turns.
     private var hasVaryingSystem = false
     private var hasDialogues = false
+    /// True if the requests show images.
+    private var showsImages: Bool?
     /// Nil in templates of earlier releases.
     private var conditions: Conditions?
     /// The spelling of each answer, if the answers are labels within JSON.
@@ -94,15 +96,19 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
         sentences = constant.sorted()
         hasVaryingSystem = systems.count(where: { $0 == constant }) < least
         tools = requests[0].toolNames
+        if requests[0].hasImages { showsImages = true }
         let openings = requests.map { $0.dialogueTurns.dropLast().map(\.digest) }.tally
         // A lone dialogue is no template.
         examples = openings.first { $0.value >= max(2, least) }?.key ?? []
         hasDialogues = !isUsual { [examples] in $0.dialogueTurns.count == examples.count + 1 }
         let texts = requests.compactMap { [examples] in $0.dialogueTurns.dropFirst(examples.count).first?.text }
         guard Set(texts).count > 1 else { return }
-        let start = Self.usualStart(of: texts)
+        // The marks of different images begin alike, and an image is never a part of the template.
+        let start = Self.usualStart(of: texts.map { $0.hasImages ? $0.contentParts[0].text : $0 })
         prefix = Self.wholeStart(of: String(start[..<(start.firstRange(of: Self.date)?.lowerBound ?? start.endIndex)]))
-        let endings = texts.map { [prefix] in String($0.trimmingPrefix(prefix).reversed()) }
+        let endings = texts.map { [prefix] text in
+            String((text.hasImages ? text.contentParts.last?.text[...] ?? "" : text.trimmingPrefix(prefix)).reversed())
+        }
         suffix = Self.wholeEnd(of: String(Self.usualStart(of: endings).reversed()))
     }
 
@@ -148,7 +154,7 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
         let constant = Set(sentences)
         let others = system.filter { !constant.contains($0) }
         guard constant.isSubset(of: system), hasVaryingSystem || others.isEmpty, request.toolNames == tools,
-            let turns = dialogue(of: request)
+            request.hasImages == (showsImages == true), let turns = dialogue(of: request)
         else { return nil }
         guard isRemoved else { return request }
         var filling = request
@@ -205,7 +211,7 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
     }
 
     private static func phrases(in text: String) -> Set<String> {
-        Set(SentencePattern.sentences(in: text, endingIn: ".:?!").map(SentencePattern.withoutDates))
+        Set(SentencePattern.sentences(in: text.withoutImages, endingIn: ".:?!").map(SentencePattern.withoutDates))
     }
 
     /// The constant parts, for a message; nil if there are none.
@@ -240,6 +246,11 @@ package struct RequestTemplate: Sendable, Hashable, Codable {
         let start = shared.firstIndex { $0.isNewline || "\"”`<".contains($0) } ?? (isLong ? shared.firstIndex(of: " ") : nil)
         return start.map { String(shared[$0...]) } ?? ""
     }
+}
+
+extension ContentPart {
+    /// The text; empty for an image.
+    fileprivate var text: String { if case .text(let text) = self { text } else { "" } }
 }
 
 extension AskedConversation {

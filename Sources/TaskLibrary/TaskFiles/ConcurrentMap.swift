@@ -3,8 +3,8 @@ import Synchronization
 
 extension ArraySlice where Element: Sendable {
     /// The results of a function for all elements, in their order, computed on all cores.
-    func concurrentMap<Result: Sendable>(_ transform: @Sendable (Element) -> Result) -> [Result] {
-        let size = 128, blocks = (count + size - 1) / size
+    func concurrentMap<Result: Sendable>(inBlocksOf size: Int = 128, _ transform: @Sendable (Element) -> Result) -> [Result] {
+        let blocks = (count + size - 1) / size
         guard blocks > 1 else { return map(transform) }
         let results = Mutex([[Result]](repeating: [], count: blocks))
         DispatchQueue.concurrentPerform(iterations: blocks) { block in

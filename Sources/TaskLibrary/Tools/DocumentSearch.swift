@@ -44,6 +44,6 @@ public struct DocumentSearch: Toolbox {
     public func result(of call: ToolCall, for problem: Problem) async -> ToolResult {
         guard let query = call.string("query") else { return .missing("query") }
         let found = passages(matching: query)
-        return .output(found.isEmpty ? "no passage matches" : found.map(\.labelled).joined(separator: "\n\n"))
+        return .output(found.isEmpty ? "no passage matches" : found.map(\.labelled).joined(separator: "\n\n").escapingImageMarks)
     }
 }

@@ -107,6 +107,7 @@ public struct ToolEnvironment: ExternalEnvironment {
     private static func cut(_ text: String) -> String {
         let scalars = text.unicodeScalars, excess = scalars.count - longestResult
         guard excess > 0 else { return text }
+        if text.hasImages { return text.images.map(\.mark).joined() + cut(text.withoutImages) }
         let (start, end) = (String(scalars.prefix(longestResult * 3 / 4)), String(scalars.suffix(longestResult / 4)))
         return "\(start)\n[\(counted(excess, "character")) cut]\n\(end)"
     }
