@@ -209,8 +209,8 @@ let package = Package(
         ),
 
         .target(
-            name: "TestSupport", dependencies: ["Autodidact", "Platform", "Randomness", "WebServer", httpTypes], path: "Tests/TestSupport",
-            swiftSettings: optimised
+            name: "TestSupport", dependencies: ["Autodidact", "Images", "Platform", "Randomness", "WebServer", httpTypes],
+            path: "Tests/TestSupport", swiftSettings: optimised
         ),
         .target(name: "CSimulatedFiles", path: "Tests/CSimulatedFiles", linkerSettings: [.linkedLibrary("sqlite3")]),
         .target(
@@ -244,7 +244,7 @@ let package = Package(
         .testTarget(name: "TableWritingTests", dependencies: ["TableWriting", "RowFiles", "Texts"], swiftSettings: quick),
         .testTarget(
             name: "TaskLibraryTests",
-            dependencies: ["TaskLibrary", "Answers", "RowFiles", "Autodidact", "Randomness", "TestSupport", "Texts"],
+            dependencies: ["TaskLibrary", "Answers", "RowFiles", "Autodidact", "Images", "Randomness", "TestSupport", "Texts"],
             exclude: ["TaskFiles/Responses", "Tables/Fixtures", "Tables/make-fixtures.py"],
             swiftSettings: quick
         ),
@@ -279,7 +279,7 @@ let package = Package(
             swiftSettings: quick
         ),
         .testTarget(
-            name: "SandboxTests", dependencies: ["Sandbox", "Autodidact", "Platform", "Randomness", "TaskLibrary"],
+            name: "SandboxTests", dependencies: ["Sandbox", "Autodidact", "Platform", "Randomness", "TaskLibrary", "TestSupport"],
             exclude: ["Programs"], swiftSettings: quick
         ),
         .testTarget(

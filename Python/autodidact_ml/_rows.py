@@ -109,7 +109,7 @@ def image(value: object) -> str | None:
     for start, name in ((b"\xff\xd8\xff", "jpeg"), (b"\x89PNG", "png"), (b"RIFF", "webp")):
         if value.startswith(start):
             return f"data:image/{name};base64,{base64.b64encode(value).decode()}"
-    raise ValueError("bytes that are no JPEG, PNG or WebP image")
+    return None
 
 
 def plain(value: Any) -> Any:

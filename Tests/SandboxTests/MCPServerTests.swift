@@ -1,6 +1,7 @@
 import Autodidact
 import Foundation
 import Synchronization
+import TestSupport
 import Testing
 
 @testable import Sandbox
@@ -70,13 +71,18 @@ struct MCPServerTests {
         }
     }
 
-    @Test("results of every kind become text")
+    @Test("results of every kind become text or images")
     func results() async throws {
+        let screen = DrawnImage(0)
         let cases: [(String, ToolResult)] = [
             ("done({**text('no'), 'isError': True})", .error("no")), ("refuse(-32602, 'bad')", .error("bad")),
             ("done({**text('1'), 'structuredContent': {'result': 1}})", .output("1")),
             ("done({'content': [], 'structuredContent': {'a': 1}})", .output(#"{"a":1}"#)),
-            ("done({'content': [{'type': 'image', 'data': 'AA==', 'mimeType': 'image/png'}]})", .output("[image image/png: not shown]")),
+            ("done({'content': [{'type': 'audio', 'data': 'AA==', 'mimeType': 'audio/wav'}]})", .output("[audio audio/wav: not shown]")),
+            (
+                "done({'content': [{'type': 'image', 'data': '\(Data(try screen.png).base64EncodedString())'}]})",
+                .output(try screen.id.mark)
+            ),
             ("done({'content': [{'type': 'resource', 'resource': {'uri': 'a:b', 'text': 'in'}}]})", .output("in")),
             ("send(id='p', method='ping'); done(text(input()))", .output(#"{"id":"p","jsonrpc":"2.0","result":{}}"#)),
             ("send(id=1, method='roots/list'); done(text(str(json.loads(input())['error']['code'])))", .output("-32601")),

@@ -63,7 +63,8 @@ public struct InteractionState: Sendable {
             case .outcome(let verdict): outcome = verdict
             case .observation(let text, _):
                 opening = .environment(try policy.promptWithRoom(asking: question(showing: text)), text: text)
-            case .call(let call, _):
+            case .call(let made, _):
+                let call = try made.withToolImages(seenBy: policy)
                 (opening, pendingCall) = (try history.turn(asking: call.conversation, after: 0, of: policy), call)
                 checkContext(of: policy)
             }
@@ -171,7 +172,8 @@ public struct InteractionState: Sendable {
             case .observation(let text, let judgement):
                 turn = turn.judged(judgement)
                 reply = .environment(try policy.followUp(showing: text, isClosed: stopReason == .endOfText), text: text)
-            case .call(let call, let judgement):
+            case .call(let made, let judgement):
+                let call = try made.withToolImages(seenBy: policy)
                 (turn, reply) = (
                     turn.judged(judgement), try next.history.turn(asking: call.conversation, after: steps.count + 1, of: policy)
                 )

@@ -82,6 +82,25 @@ extension Policy {
     }
 }
 
+extension ModelCall {
+    /// The call with a notice in place of each image in a tool's result, if the policy cannot see.
+    ///
+    /// A model of text may call a tool such as a browser's screenshot, which must not end a whole run.
+    func withToolImages(seenBy policy: any Policy) throws -> ModelCall {
+        guard let first = conversation.turns.first(where: { $0.speaker == .tool && $0.text.hasImages }) else { return self }
+        do {
+            _ = try policy.prompt(of: AskedConversation([ConversationTurn(.user, first.text)]))
+            return self
+        } catch ConversationRefusal.images {
+            var call = self
+            for (index, turn) in conversation.turns.enumerated() where turn.speaker == .tool {
+                call.conversation.turns[index].text = turn.text.replacingImages { _ in "[image not shown: the model reads only text]" }
+            }
+            return call
+        }
+    }
+}
+
 extension ConversationRefusal {
     /// The refusal of a model that reads only text.
     package static let textOnly = images(

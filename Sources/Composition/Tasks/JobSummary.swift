@@ -43,7 +43,8 @@ extension PreparedJob {
         lines.append("One row as the model will see it:")
         let parts = [("instruction", instruction), ("prompt     ", row.prompt), ("answer     ", row.response ?? "")]
         for (name, text) in parts where !text.isEmpty {
-            let line = text.replacingImages { "[image \($0)]" }.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(separator: "\\n")
+            let line = text.replacingImages { "[image \($0)]" }.split(omittingEmptySubsequences: false, whereSeparator: \.isNewline).joined(
+                separator: "\\n")
             lines.append("  \(name)  " + line.replacing("\t", with: "\\t").shown)
         }
         if job.header.kind == .choices, case let letters = Set(job.rows.compactMap(\.reference)), letters.count == 1 {

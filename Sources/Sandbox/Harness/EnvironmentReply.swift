@@ -122,7 +122,9 @@ struct ReplyFields {
     fileprivate func observation() throws(EnvironmentReplyError) -> String? {
         guard let value = members["observation"] else { return nil }
         if case .string(let text) = value { return text }
-        guard case .array(let elements) = value, elements.contains(where: { $0[["type"]] == .string("image_url") }) else { return value.text }
+        guard case .array(let elements) = value, elements.contains(where: { $0[["type"]] == .string("image_url") }) else {
+            return value.text
+        }
         var parts: [ContentPart] = []
         for element in elements {
             if let image = ImagePart(element) {
@@ -132,7 +134,8 @@ struct ReplyFields {
             } else if case .string(let text)? = element[["text"]] {
                 parts.append(.text(text))
             } else {
-                throw EnvironmentReplyError("a part of its 'observation' is neither text nor image; give parts as OpenAI's messages have them")
+                throw EnvironmentReplyError(
+                    "a part of its 'observation' is neither text nor image; give parts as OpenAI's messages have them")
             }
         }
         return String(messageParts: parts)

@@ -168,7 +168,9 @@ package final class MCPServer: Toolbox {
                     continue
                 }
             } catch {
-                return .failure("\(name) answered a call with an image that cannot be used: \(error)")
+                if error.isOfMachine { return .failure("\(name) answered a call with an image: \(error)") }
+                parts.append(.text("[image not shown: \(error)]"))
+                continue
             }
             let uri = block.string(at: "uri") ?? block.string(at: "resource", "uri")
             let label = [block.string(at: "type"), uri ?? block.string(at: "mimeType")].compactMap(\.self).joined(separator: " ")

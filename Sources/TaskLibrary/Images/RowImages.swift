@@ -127,7 +127,8 @@ package struct RowImages: Sendable {
         for column in columns {
             guard let value = row.members[column] else { continue }
             guard let cells = ImageCell.all(in: value, isCertain: true) else {
-                throw RowImageFault(field: column, ImageFault("it holds \(value.name)", remedy: "give the path or the data URL of an image"))
+                throw RowImageFault(
+                    field: column, ImageFault("it holds \(value.name)", remedy: "give the path or the data URL of an image"))
             }
             var marks = ""
             for cell in cells { marks += try image(cell, field: column, keptIn: &row.attachments).mark }
@@ -164,7 +165,11 @@ package struct RowImages: Sendable {
                 found = (isInMemory ? attachments[attachments.count - 1].id : try ImageSpool.shared.add(bytes), bytes)
             }
             // A program that answers for months must not collect the hashes of all its images.
-            if isInMemory, let bytes = found.bytes { try ImageLooks.decoded(bytes) } else { try ImageLooks.hash(of: found.id, bytes: found.bytes) }
+            if isInMemory, let bytes = found.bytes {
+                try ImageLooks.decoded(bytes)
+            } else {
+                try ImageLooks.hash(of: found.id, bytes: found.bytes)
+            }
             return found.id
         } catch {
             throw RowImageFault(field: field, name: cell.name, error)
@@ -182,7 +187,8 @@ package struct RowImages: Sendable {
     ) throws(Failure) -> JSONNode? {
         switch value {
         case .string(let text):
-            guard !isContent, text.utf8.first == UInt8(ascii: "[") || text.utf8.first == UInt8(ascii: "{"), case let spelled = value.spelled,
+            guard !isContent, text.utf8.first == UInt8(ascii: "[") || text.utf8.first == UInt8(ascii: "{"),
+                case let spelled = value.spelled,
                 spelled != value
             else { return nil }
             return try replacingImageParts(in: spelled, with: replacement)

@@ -128,7 +128,8 @@ struct JobSplits {
     }
 
     /// - Parameter picture: The digest of the prompt's image, which keeps its questions together as a passage does.
-    private static func unit(of twins: [Job.Row], picture: String?, split: Split?, header: Job.Header, marks: SplitMarks) -> SplitDraw.Unit {
+    private static func unit(of twins: [Job.Row], picture: String?, split: Split?, header: Job.Header, marks: SplitMarks) -> SplitDraw.Unit
+    {
         let passage: String? = picture ?? (twins[0].file == nil ? marks.passages[twins[0].line] : nil)
         let labels: [String] = twins.flatMap { Self.labels(of: $0, in: header) }.uniqued()
         return SplitDraw.Unit(split: split, labels: labels, passage: passage ?? ContentHash.hexadecimal(of: twins[0].prompt))

@@ -19,7 +19,8 @@ package struct OpenRows: Sendable {
     /// - Throws: `TaskFileError`, or `JobError` if the prompts cannot be found or an answer has several columns.
     package init(_ file: JobReader.File, test: JobReader.File?, fields: RowFields, learned: String?, seconds: Double) throws {
         func table(of file: JobReader.File) throws -> ColumnTable {
-            let parsed = try ParsedFile(file, fields: fields, seconds: seconds, calls: CallLog.Choice(), imageChoice: RowImages.Choice(fields))
+            let parsed = try ParsedFile(
+                file, fields: fields, seconds: seconds, calls: CallLog.Choice(), imageChoice: RowImages.Choice(fields))
             return ColumnTable(rows: parsed.rows.map(\.fields), written: parsed.columns)
         }
         let own = try table(of: file)
