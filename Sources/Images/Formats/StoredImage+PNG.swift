@@ -21,7 +21,12 @@ extension StoredImage {
     /// Decodes metadata as ImageMagick writes it: three lines of heading, then lines of hexadecimal digits.
     private static func bytes(ofRawProfile text: ArraySlice<UInt8>) -> ArraySlice<UInt8> {
         let body = text.split(separator: UInt8(ascii: "\n"), maxSplits: 3, omittingEmptySubsequences: false).dropFirst(3).joined()
-        let digits = body.compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
-        return (0..<digits.count / 2).map { UInt8(digits[2 * $0] * 16 + digits[2 * $0 + 1]) }[...]
+        let digits: [Int] = body.compactMap { Character(Unicode.Scalar($0)).hexDigitValue }
+        var bytes: ArraySlice<UInt8> = []
+        for index in stride(from: 1, to: digits.count, by: 2) {
+            let (high, low) = (digits[index - 1], digits[index])
+            bytes.append(UInt8(high * 16 + low))
+        }
+        return bytes
     }
 }
