@@ -49,7 +49,7 @@ struct DecodingTests {
     func invalidWebPData() throws {
         let file = try Fixture.bytes("lossless.webp")
         #expect(throws: ImageError.undecodable(.webp, reason: "its image data is invalid")) {
-            try RGBImage(decoding: file.prefix(25) + repeatElement(0xFF, count: file.count - 25))
+            try RGBImage(decoding: Array(file.prefix(25)) + [UInt8](repeating: 0xFF, count: file.count - 25))
         }
     }
 
