@@ -46,7 +46,8 @@ struct Baselines {
         if job.header.kind.traits.mayResemblePrompt || all.contains(where: { $0.response == Self.input(of: $0) }) {
             responders.append(("copy of the input", Self.input))
         }
-        if job.hasTools, let words = all.lazy.compactMap(\.response).first(where: { !$0.contains(ToolCall.opening) }) {
+        let mayCall = job.hasTools || job.header.kind == .toolCalls
+        if mayCall, let words = all.lazy.compactMap(\.response).first(where: { !$0.contains(ToolCall.opening) }) {
             responders.append(("answer without a tool", { _ in words }))
         }
     }

@@ -289,8 +289,8 @@ final class OpenImprovement {
         if measured.winner.isEarlier { result.keepsEarlier = true }
         result.device = record.request.workerDevice?.rawValue
         let header = record.header
-        result.inputColumns = header.inputColumns
-        result.answerColumns = header.answerColumns
+        result.inputColumns = header.inputColumns.map(header.columns.spelling)
+        result.answerColumns = header.answerColumns?.map(header.columns.spelling)
         result.labels = header.knownLabels.isEmpty ? nil : header.knownLabels
         result.isAgreement = record.header.isLog
         if let accuracy = record.request.sure {

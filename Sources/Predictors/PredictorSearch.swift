@@ -51,6 +51,8 @@ package struct PredictorSearch {
     let found: (Trial, Predictor?) throws -> Void
     var board: Leaderboard
     var notes: [String] = []
+    /// The latest fit of the linear model on words; nil if there was none.
+    var wordFit: WordModel.Fit?
     /// The seconds that the model from before self-training takes to answer a row of the final test.
     var reservedPace = 0.0
 
@@ -128,6 +130,8 @@ package struct PredictorSearch {
             notes.append("the time is too short for an encoder to read these rows; give it more --time")
         }
         let runs = try fineTune(starts)
+        // The time that was set aside for fine-tuning would stay unused.
+        if runs.isEmpty && !encoders.isEmpty && !hasPool && !isSolved { try WordModel.competeAgain(in: &self, deadline: 0.85 * seconds) }
         if try !selfTrain() { try lengthenBest(of: runs) }
         return notes
     }
@@ -226,17 +230,21 @@ package struct PredictorSearch {
     static func divergence(of name: String) -> String { "the \(name) diverged, and is left out" }
 
     /// Validates a model and reports it, unless it has diverged.
-    mutating func enter(_ entry: Leaderboard.Entry, began: Double) throws {
+    ///
+    /// - Parameter name: The name of the trial; by default that of the model.
+    mutating func enter(_ entry: Leaderboard.Entry, named name: String? = nil, began: Double) throws {
         if entry.hasDiverged { return noteDivergence(of: entry.card.name) }
         let alone = try board.candidate(of: [entry])
-        try enter(entry, as: alone, steps: nil, began: began)
+        try enter(entry, as: alone, named: name, steps: nil, began: began)
     }
 
     /// Reports a validated model, and the blend that it improves.
-    private mutating func enter(_ entry: Leaderboard.Entry, as alone: Leaderboard.Candidate, steps: Int?, began: Double) throws {
+    private mutating func enter(
+        _ entry: Leaderboard.Entry, as alone: Leaderboard.Candidate, named name: String? = nil, steps: Int?, began: Double
+    ) throws {
         let trained = elapsed()
         let rows = board.examples.count
-        let trial = Trial(name: entry.card.name, value: alone.value, n: rows, seconds: trained - began, steps: steps)
+        let trial = Trial(name: name ?? entry.card.name, value: alone.value, n: rows, seconds: trained - began, steps: steps)
         try found(trial, board.offer(alone) ? alone.predictor : nil)
         guard let blend = try board.add(entry) else { return }
         let blended = Trial(name: blend.predictor.name, value: blend.value, n: rows, seconds: elapsed() - trained, steps: nil)

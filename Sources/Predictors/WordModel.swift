@@ -60,21 +60,55 @@ extension WordModel: ArrayMember {
     static let folderPrefix = "words-"
     static let format = 1
 
+    private static let kind = "linear model on words"
+
+    /// The number of rows that a model was fitted to, and the seconds that this took.
+    struct Fit {
+        let rows: Int
+        let seconds: Double
+    }
+
     /// Fits the model, and again on more rows if its measured pace allows that before the deadline.
     static func compete(in search: inout PredictorSearch, deadline: Double) throws {
-        let examples = search.examples
-        var rows = Example.first(of: examples, positions: search.mostWordPositions)
+        var fitted = Self.fitted(to: Example.first(of: search.examples, positions: search.mostWordPositions), in: search)
+        if let more = rows(beyond: fitted.fit, in: search, deadline: deadline) { fitted = Self.fitted(to: more, in: search) }
+        try enter(fitted, in: &search, named: kind, began: 0)
+    }
+
+    /// Fits another model on more rows, if the first has left some out and the time until the deadline allows that.
+    static func competeAgain(in search: inout PredictorSearch, deadline: Double) throws {
+        guard let first = search.wordFit, let more = rows(beyond: first, in: search, deadline: deadline) else { return }
         let began = search.elapsed()
-        var model = WordModel(training: rows, in: search.space)
-        let affordable = Double(rows.count) * (deadline - search.elapsed()) / max(search.elapsed() - began, 1e-9)
+        let outdated = note(on: first, in: search)
+        search.notes.removeAll { $0 == outdated }
+        try enter(fitted(to: more, in: search), in: &search, named: "\(kind), with more rows", began: began)
+    }
+
+    private static func fitted(to rows: [Example], in search: PredictorSearch) -> (model: WordModel, fit: Fit) {
+        let began = search.elapsed()
+        let model = WordModel(training: rows, in: search.space)
+        return (model, Fit(rows: rows.count, seconds: search.elapsed() - began))
+    }
+
+    /// The rows that can be learned before the deadline at the pace of a fit; nil unless they are all rows, or a quarter more than it had.
+    private static func rows(beyond fit: Fit, in search: PredictorSearch, deadline: Double) -> [Example]? {
+        let examples = search.examples
+        let affordable = Double(fit.rows) * (deadline - search.elapsed()) / max(fit.seconds, 1e-9)
         let more = Example.first(of: examples, positions: 1_000_000).prefix(Int(max(0, min(affordable, Double(examples.count)))))
-        if more.count > rows.count && more.count >= min(examples.count, rows.count * 5 / 4) {
-            rows = Array(more)
-            model = WordModel(training: rows, in: search.space)
-        }
-        let kind = "linear model on words"
-        if rows.count < examples.count { search.notes.append("the \(kind) learns from \(rows.count) of \(examples.count) rows") }
-        try search.enter(Leaderboard.Entry(model, kind: kind, logits: search.board.examples.map(model.logits)), began: 0)
+        return more.count > fit.rows && more.count >= min(examples.count, fit.rows * 5 / 4) ? Array(more) : nil
+    }
+
+    private static func enter(_ fitted: (model: WordModel, fit: Fit), in search: inout PredictorSearch, named name: String, began: Double)
+        throws
+    {
+        search.wordFit = fitted.fit
+        if fitted.fit.rows < search.examples.count { search.notes.append(note(on: fitted.fit, in: search)) }
+        let entry = Leaderboard.Entry(fitted.model, kind: kind, logits: search.board.examples.map(fitted.model.logits))
+        try search.enter(entry, named: name, began: began)
+    }
+
+    private static func note(on fit: Fit, in search: PredictorSearch) -> String {
+        "the \(kind) learns from \(fit.rows) of \(search.examples.count) rows"
     }
 
     init?(arrays: [String: [Float]], space: OutputSpace) {

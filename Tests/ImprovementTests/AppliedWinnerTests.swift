@@ -10,6 +10,27 @@ import Testing
 
 @Suite("The rows that a predictor answers")
 struct AppliedWinnerTests {
+    @Test("the card and the notes of apply spell columns as the files do")
+    func spellings() async throws {
+        let scratch = try Scratch()
+        let store = try scratch.store()
+        let notes = Notes()
+        let environment = RunEnvironment(modelsFolder: Scratch.models) { note in notes.all.withLock { $0.append(note) } }
+        let given: [String] = (0..<60).map { "day \($0)," + ($0 % 2 == 0 ? "snow and ice,cold" : "sun and sand,warm") }
+        var improvement = ImprovementRequest(file: try scratch.write("days.csv", ["Subject,Body,Label"] + given), seconds: 600)
+        improvement.by = .encoder
+        improvement.embeddings = "words"
+        let result = try await improvement.run(in: store, environment: environment)
+        #expect(result.cardSection.contains("- Input columns: `Subject`, `Body`\n- Answer columns: `Label`\n"))
+
+        let expected = ["SUBJECT,Day": "has a value for 'Body'", "Comment": "the prompts are taken from 'Comment'"]
+        for (header, note) in expected {
+            let file = try scratch.write("\(header.count).csv", [header, "snow and ice"])
+            _ = try await ApplyRequest(run: "last", file: file, output: file + ".jsonl").run(in: store, environment: environment)
+            #expect(notes.mention(note), "\(notes.all.withLock { $0 })")
+        }
+    }
+
     private final class Notes: Sendable {
         let all = Mutex<[String]>([])
 

@@ -50,11 +50,13 @@ struct RivalTests {
 
         let tools = #""tools": [{"type": "function", "function": {"name": "look", "parameters": {"type": "object"}}}]"#
         let call = #""tool_calls": [{"id": "1", "type": "function", "function": {"name": "look", "arguments": "{}"}}]"#
-        let chats = (0..<90).map { (row: Int) -> String in
-            let reply = row % 3 == 0 ? call : #""content": "Reply \#(row).""#
-            return #"{"messages": [{"role": "user", "content": "Question \#(row)"}, {"role": "assistant", \#(reply)}], \#(tools)}"#
+        for declared in [", \(tools)", ""] {
+            let chats = (0..<90).map { (row: Int) -> String in
+                let reply = row % 3 == 0 ? call : #""content": "Reply \#(row).""#
+                return #"{"messages": [{"role": "user", "content": "Question \#(row)"}, {"role": "assistant", \#(reply)}]\#(declared)}"#
+            }
+            let wordy = try #require(try await rivals("rows.jsonl", chats).responders.first { $0.name == "answer without a tool" })
+            #expect(wordy.respond(Job.Row(line: 1, prompt: "Question")).hasPrefix("Reply"))
         }
-        let wordy = try #require(try await rivals("rows.jsonl", chats).responders.first { $0.name == "answer without a tool" })
-        #expect(wordy.respond(Job.Row(line: 1, prompt: "Question")).hasPrefix("Reply"))
     }
 }

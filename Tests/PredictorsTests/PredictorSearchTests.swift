@@ -124,6 +124,28 @@ struct PredictorSearchTests {
         }
     }
 
+    @Test("a linear model that had no time for all rows is fitted again if time is left, and only then")
+    func fittedAgain() throws {
+        let rows = (0..<2_120).map { index -> Job.Row in
+            let label = index % 2 == 0 ? "ex" : "why"
+            return Job.Row(
+                line: index, prompt: "\(label) \(index)", reference: label, response: label, split: index < 20 ? .heldOut : .train)
+        }
+        let job = Job(header: Job.Header(name: "letters", kind: .labels, columns: JobColumns(), labels: ["ex", "why"]), rows: rows)
+        var names: [String] = []
+        var search = PredictorSearch(
+            job: job, codec: try #require(AnswerCodec(job)), seed: 1, cores: Cores(1), seconds: 1, clock: ManualClock()
+        ) { trial, _ in
+            if !trial.name.hasPrefix("blend") { names.append(trial.name) }
+        }
+        try WordModel.compete(in: &search, deadline: 0)
+        try WordModel.competeAgain(in: &search, deadline: 0)
+        #expect(search.notes == ["the linear model on words learns from 2000 of 2100 rows"])
+        for _ in 0..<2 { try WordModel.competeAgain(in: &search, deadline: 1) }
+        #expect(search.notes.isEmpty)
+        #expect(names == ["linear model on words", "linear model on words, with more rows"])
+    }
+
     @Test(
         "a stored predictor marks a part of a word, and spans that it cannot mark are noted",
         arguments: [("서울", "에서 만나요", 1_100, 2), ("5", "kg of rice", 1_100, 2), ("서울", " 여행", 1_100, 1), ("5", "kg of rice", 60, 3)])

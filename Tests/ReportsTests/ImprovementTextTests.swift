@@ -57,6 +57,62 @@ struct ImprovementTextTests {
         #expect(decoded.cardSection.hasPrefix("## Job\n\n- Measure: accuracy\n"))
     }
 
+    @Test("accuracy stands beside an F-score, in the front matter after it, but not beside a correlation", arguments: ["chrF", "spearman"])
+    func accuracyBesidePrimary(key: String) throws {
+        var result = result()
+        result.primaryMeasure = key
+        result.after.measures = [MeasuredValue(key: key, name: key, text: "0.5", value: Estimate(0.5, low: 0.4, high: 0.6))]
+        #expect(result.text().contains("80.0 %") == (key == "chrF"))
+        var card = RunCard(try SampleRun.dossier(isFinished: true), of: .model)
+        card.finalTest = result
+        let types = card.text.split(separator: "\n").filter { $0.hasPrefix("    - type: ") }.map { $0.split(separator: "\"")[1] }
+        #expect(types == (key == "chrF" ? ["chrF", "accuracy"] : ["spearman"]))
+    }
+
+    private static func row(remark: String) -> ImprovementResult.Row {
+        ImprovementResult.Row(place: "rows.csv:2", prompt: "late", given: "a", answered: "b", remark: remark)
+    }
+
+    @Test("an unchanged continuation advises to check answers only if the report lists some")
+    func adviceOnAnswers() {
+        var result = result()
+        result.from = "earlier"
+        result.keepsEarlier = true
+        #expect(result.text().hasSuffix("next    give it more --time or more rows"))
+        result.suspects = [Self.row(remark: "line 9 asks the same and gives the other answer")]
+        #expect(result.text().hasSuffix("next    check the 1 doubtful answer that the report lists; or give it more --time or more rows"))
+    }
+
+    @Test("the report lists its notes as sentences, in which names keep their case")
+    func notes() {
+        var result = result()
+        result.notes = ["a label is rare", "rows.csv: 2 rows repeat", "is it a table?"]
+        let items = result.html.matches(of: #/<li class="feedback">([^<]*)</li>/#).map(\.output.1)
+        #expect(items == ["A label is rare.", "rows.csv: 2 rows repeat.", "Is it a table?"])
+    }
+
+    @Test("the report states once the remark that most errors share")
+    func remarks() {
+        func count(of text: String, among remarks: [String]) -> Int {
+            var result = result()
+            result.errors = remarks.map(Self.row)
+            return result.html.ranges(of: text).count
+        }
+        #expect(count(of: "wrong label", among: ["wrong label", "cut off", "wrong label"]) == 1)
+        #expect(count(of: "Unless a row says otherwise: wrong label.", among: ["wrong label", "cut off", "wrong label"]) == 1)
+        #expect(count(of: "cut off", among: ["wrong label", "cut off", "wrong label"]) == 1)
+        #expect(count(of: "wrong label", among: ["wrong label", "", "wrong label"]) == 2)
+    }
+
+    @Test("the report marks a baseline that is ahead, but not the choice of the model")
+    func notices() {
+        var result = result(linear: 81)
+        result.trials = []
+        let notices = result.html.matches(of: #/<p class="notice">([^<]*)</p>/#).map(\.output.1)
+        #expect(notices == ["The linear model is ahead, but within the noise: 81.0 % against 80.0 %."])
+        #expect(result.html.contains("<p>The encoder was chosen on the held-out rows"))
+    }
+
     @Test("a gate's sentence on a user's file counts rows, and keeps the names of settings")
     func rows() {
         #expect(PlainWords.aboutRows("on 9 problems; no problem; evaluation.problems") == "on 9 rows; no row; evaluation.problems")

@@ -162,37 +162,22 @@ extension EvalOutcome {
     func text(noun: ProblemNoun, color: TerminalColor) -> String {
         let summaries: [EvalResultJSON] = [summary, comparison?.summary].compactMap(\.self)
         let winners: [String] = summaries.compactMap { entry in entry.winner.map { "\(shortName(entry.model)) answers with its \($0)." } }
-        var parts = [accuracyText(noun: noun, color: color), winners.joined(separator: "\n")]
-        parts.insert(measuresText(of: summaries, color: color), at: hasPrimaryMeasure ? 0 : 1)
-        return parts.filter { !$0.isEmpty }.joined(separator: "\n\n")
-    }
-
-    /// The table of the job's measures, in which the compared model comes first, as in that of accuracy; empty if it has none.
-    private func measuresText(of summaries: [EvalResultJSON], color: TerminalColor) -> String {
-        let measured = summaries.filter { $0.jobMeasures != nil }
-        guard let first = measured.first?.jobMeasures else { return "" }
-        let rows = first.indices.map { index -> [String] in
-            let values: [MeasuredValue] = measured.compactMap { $0.jobMeasures?[index] }
-            var cells = [first[index].name]
-            for value in values.reversed() { cells.append("\(value.text) \(value.intervalText ?? "")") }
-            if let difference = values.last?.differenceText, let pValue = values.last?.pValue {
-                cells.append("\(difference), \(PlainWords.verdict(pValue: pValue, beside: values.last?.difference))")
+        let layout = EvaluationText(task: summary.task, noun: noun, primaryMeasure: primaryMeasure)
+        let model = EvaluationText.Model(summary, result: result)
+        let figures =
+            if let comparison {
+                layout.text(
+                    of: model, against: .init(comparison.summary, result: comparison.result), comparison: comparison.paired, color: color)
+            } else {
+                layout.text(of: model, color: color)
             }
-            return cells
-        }
-        var titles = ["greedy responses"] + shortNames(measured.reversed().map(\.model))
-        if measured.count > 1 { titles.append("difference") }
-        return table(columns: titles.map { TextColumn($0) }, rows: rows, color: color)
+        return winners.isEmpty ? figures : figures + "\n\n" + winners.joined(separator: "\n")
     }
+}
 
-    private func accuracyText(noun: ProblemNoun, color: TerminalColor) -> String {
-        guard let comparison else {
-            return evaluationText(
-                model: summary.model, task: summary.task, result: result, noun: noun, countsTokens: summary.winner == nil, color: color)
-        }
-        return comparisonText(
-            task: summary.task, incumbent: (comparison.summary.model, comparison.result), candidate: (summary.model, result),
-            comparison: comparison.paired, noun: noun, color: color)
+extension EvaluationText.Model {
+    fileprivate init(_ summary: EvalResultJSON, result: EvaluationResult) {
+        self.init(name: summary.model, result: result, measures: summary.jobMeasures ?? [], isPredictor: summary.winner != nil)
     }
 }
 

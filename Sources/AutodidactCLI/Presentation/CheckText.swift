@@ -151,15 +151,13 @@ extension TaskExamination {
             ])
         }
         if let accuracy {
-            rows.append([
-                "accuracy",
-                "\(share(accuracy.meanAtK)) of samples, \(accuracy.hasGreedy ? "\(share(accuracy.greedy)) of greedy responses, " : "")on "
-                    + ProblemNoun.row.count(accuracy.n),
-            ])
+            let scope = "on " + ProblemNoun.row.count(accuracy.n)
+            let greedy = accuracy.hasGreedy ? "\(share(accuracy.greedy)) of greedy responses, " : ""
             let measures: [MeasuredValue] = accuracy.jobMeasures ?? []
             let measured: [[String]] = measures.map { [$0.name, "\($0.text) \($0.intervalText ?? "") for greedy responses"] }
-            let place: Int = primaryMeasure == nil ? rows.count : rows.count - 1
-            rows.insert(contentsOf: measured, at: place)
+            let isShown = measures.isEmpty || MeasuredValue.showsAccuracy(besidePrimary: primaryMeasure)
+            let right = isShown ? ["accuracy", "\(share(accuracy.meanAtK)) of samples, \(greedy)\(scope)"] : ["", scope]
+            rows += primaryMeasure == nil ? [right] + measured : measured + [right]
         }
         rows.append(["SHA-256", contentHash])
         rows.append(["faults", faultCount])

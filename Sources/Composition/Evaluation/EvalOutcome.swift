@@ -14,8 +14,8 @@ public struct EvalOutcome: Sendable, Encodable {
     public let result: EvaluationResult
     /// The second model; nil if none was named.
     public let comparison: Comparison?
-    /// Whether the job is judged by the first of its measures, and not by accuracy.
-    package let hasPrimaryMeasure: Bool
+    /// The key of the job's primary measure; nil if the job is judged by accuracy.
+    package let primaryMeasure: String?
 
     /// A second model on the same problems.
     public struct Comparison: Sendable {
@@ -49,7 +49,7 @@ public struct EvalOutcome: Sendable, Encodable {
         }
         summary = json(0)
         result = results[0]
-        hasPrimaryMeasure = (task.family as? JobTask).flatMap { JobMeasure.primary(for: $0.job.header) } != nil
+        primaryMeasure = (task.family as? JobTask).flatMap { JobMeasure.primary(for: $0.job.header) }?.key
         guard results.count > 1 else {
             comparison = nil
             return

@@ -92,7 +92,8 @@ extension Job.Header {
     /// The job as the card of an untested model describes it.
     var cardSection: JobSection {
         JobSection(
-            kind: kind.rawValue, inputColumns: inputColumns, answerColumns: answerColumns, labels: knownLabels,
+            kind: kind.rawValue, inputColumns: inputColumns.map(columns.spelling), answerColumns: answerColumns?.map(columns.spelling),
+            labels: knownLabels,
             measure: JobMeasure.primary(for: self)?.name ?? (isLog == true ? "agreement" : "accuracy"))
     }
 }

@@ -66,8 +66,10 @@ struct RowSurvey {
                 if let note = images?.note { notify("note: " + note) }
                 if promptField == nil, try filled.allSatisfy({ try prompt(of: $0) == nil }) {
                     try layout.findPrompt(in: filled.map(\.members), file: path)
+                    spellPrompt(as: stream.columns)
                     notify("note: the prompts are taken from \(layout.promptInWords)")
                 }
+                spellPrompt(as: stream.columns)
                 lacking = layout.prompt.filter { header.columns.images?.contains($0) != true }
                 align(with: header.columns, notify: notify)
             }
@@ -95,8 +97,8 @@ struct RowSurvey {
         }
         for column in lacking {
             notify(
-                "note: no row of \(path) has a value for '\(column.shown)', so the prompts lack it; the columns are \(known); "
-                    + "name all those of the prompt with --prompt-field")
+                "note: no row of \(path) has a value for '\(layout.spelling(of: column).shown)', so the prompts lack it; "
+                    + "the columns are \(known); name all those of the prompt with --prompt-field")
         }
         if let line = stream.firstSkippedLine, line < lastRow {
             notify("note: blank lines and others that are no rows are left out (first \(path):\(line)), so later rows move up")
@@ -173,6 +175,16 @@ struct RowSurvey {
         }
     }
 
+    /// Lets messages name the prompt's columns as this file spells them.
+    private mutating func spellPrompt(as written: [String]) {
+        var spellings = layout.spellings ?? [:]
+        for column in layout.prompt {
+            let found = written.first { $0 == column } ?? written.first { $0.withoutOuterSpace.lowercased() == column.lowercased() }
+            if let found { spellings[column] = found.withoutOuterSpace }
+        }
+        layout.spellings = spellings
+    }
+
     /// Gives the columns the names and the order that the model knows, since a prompt of several columns spells their names.
     private mutating func align(with learned: JobColumns, notify: (String) -> Void) {
         guard learned.prompt.count > 1 else { return }
@@ -183,7 +195,8 @@ struct RowSurvey {
         }
         for (name, given) in zip(absent, others) {
             substitutes.append((name, given))
-            notify("note: '\(given.shown)' takes the place of '\(name.shown)', from which the model learned")
+            let (new, old) = (layout.spelling(of: given), learned.spelling(of: name))
+            notify("note: '\(new.shown)' takes the place of '\(old.shown)', from which the model learned")
         }
         layout.prompt = learned.prompt
     }

@@ -275,20 +275,20 @@ struct FrontMatter {
     /// The final figures in the form of a model index; empty if they are not of these weights.
     private var results: [String] {
         if let test = card.finalTest {
-            let accuracy = index(of: [("greedy", test.after.accuracy)], on: .sealed, n: test.after.n, called: "test rows")
-            guard test.primaryMeasure != nil, case let own = test.primary(test.after), own.value.value.isFinite else { return accuracy }
-            return accuracy + Self.metric(own.key, named: "\(own.name) \(own.fullText)", value: own.value.value)
+            var metrics = Self.metrics(of: [("greedy", test.after.accuracy)])
+            if test.primaryMeasure != nil, case let own = test.primary(test.after), own.value.value.isFinite {
+                let primary = Self.metric(own.key, named: "\(own.name) \(own.fullText)", value: own.value.value)
+                metrics = primary + (MeasuredValue.showsAccuracy(besidePrimary: own.key) ? metrics : [])
+            }
+            return index(of: metrics, on: .sealed, n: test.after.n, called: "test rows")
         }
         guard let after = card.sealed?.after else { return [] }
-        return index(of: Scores(after).named, on: after.split, n: after.outcomes.count, called: "\(after.split.rawValue) problems")
+        let metrics = Self.metrics(of: Scores(after).named)
+        return index(of: metrics, on: after.split, n: after.outcomes.count, called: "\(after.split.rawValue) problems")
     }
 
-    private func index(of scores: [(name: String, estimate: Estimate)], on split: Split, n: Int, called items: String) -> [String] {
-        let metrics = scores.flatMap { name, estimate in
-            Self.metric(
-                name == "greedy" ? "accuracy" : name, named: "\(name), 95 % interval \(Figures.interval(estimate))", value: estimate.value)
-        }
-        return [
+    private func index(of metrics: [String], on split: Split, n: Int, called items: String) -> [String] {
+        [
             "model-index:",
             "- name: \(Self.quoted(card.title))",
             "  results:",
@@ -300,6 +300,13 @@ struct FrontMatter {
             "      split: \(split.rawValue)",
             "    metrics:",
         ] + metrics
+    }
+
+    private static func metrics(of scores: [(name: String, estimate: Estimate)]) -> [String] {
+        scores.flatMap { name, estimate in
+            metric(
+                name == "greedy" ? "accuracy" : name, named: "\(name), 95 % interval \(Figures.interval(estimate))", value: estimate.value)
+        }
     }
 
     private static func metric(_ type: String, named name: String, value: Double) -> [String] {

@@ -72,6 +72,7 @@ enum StyleSheet {
         .answer .who .tag{float:right}
         .turn{border-top:1px solid var(--rule);margin-top:6px;padding-top:4px}.turn.shown pre{color:var(--soft)}
         .feedback{font-size:14.5px;line-height:1.45;color:var(--soft);margin:0;white-space:pre-wrap;overflow-wrap:anywhere}
+        .notes{margin:8px 0 0;padding-left:20px}.notes li+li{margin-top:4px}
         summary{cursor:pointer;font-size:14.5px;padding:7px 0}details{border-top:1px solid var(--rule)}
         details+details{margin-top:0}
         dl{display:grid;grid-template-columns:max-content 1fr;gap:4px 28px;font-size:15px;margin:14px 0 20px}

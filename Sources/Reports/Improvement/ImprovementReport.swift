@@ -43,10 +43,14 @@ extension ImprovementResult {
         return ["The \(winner ?? "language model") was chosen on the held-out rows, and gives the answers.\(loser)"] + comparisons
     }
 
+    /// The verdicts that speak against the result.
+    private var warnings: [String] { baselineVerdicts + (sure?.isCertified == false ? [sureVerdict].compactMap(\.self) : []) }
+
     /// The measures of a score that do not carry the claim.
     private func others(of score: Score) -> [MeasuredValue] {
         let key = primary(score).key
-        return ((score.measures ?? []) + [score.accuracy(named: accuracyName)]).filter { $0.key != key }
+        let accuracy = MeasuredValue.showsAccuracy(besidePrimary: primaryMeasure) ? [score.accuracy(named: accuracyName)] : []
+        return ((score.measures ?? []) + accuracy).filter { $0.key != key }
     }
 
     /// The words that follow the repetition of stages on a device.
@@ -93,9 +97,10 @@ extension ImprovementResult {
         let help = play == nil ? "say what the task is with --instruction" : "add a recorded 'episode' to some rows"
         let more = budget == nil ? "more --time" : "a larger budget",
             larger = budget == nil ? "take a larger --model" : "name a stronger --teacher"
-        let afresh = from == nil ? "" : "correct the old rows that contradict the new ones; or "
+        let hasSuspects = from != nil && play == nil && !suspects.isEmpty
+        let checking = hasSuspects ? "check the \(counted(suspects.count, "doubtful answer")) that the report lists; or " : ""
         let further = stages.isEmpty ? "" : ", \(help), or \(larger)"
-        var advice = [["next", "\(afresh)give it \(more) or more rows\(further)"]]
+        var advice = [["next", "\(checking)give it \(more) or more rows\(further)"]]
         if let play, play.calls != nil, play.seconds > seconds.total / 2 {
             advice.append(["", "your agent took most of the time; the guide to agents shows how to start it only once"])
         }
@@ -246,20 +251,32 @@ extension ImprovementResult {
             tag("p", class: "kicker") { "Autodidact · \(winner ?? model) on \(file) · \(id)" }
             tag("h1") { Markup(text: headline) }
             tag("p", class: "lead") { Markup(text: leadSentence) }
-            verdicts.map { verdict in tag("p", class: "notice") { Markup(text: verdict) } }
+            verdicts.map { verdict in tag("p", warnings.contains(verdict) ? ["class": "notice"] : [:]) { Markup(text: verdict) } }
             HTMLReport.table(
                 [.text(""), .figures("\(primary(after).name)"), .figures("rows"), .figures("lead of the improved model"), .figures("p")],
                 rows: scores.map { cells(of: $0) })
             tag("p", class: "legend") { Markup(text: basis) }
             tag("h3") { "The rows" }
-            ([PlainWords.sentence(job)] + notes).map { note in tag("p", class: "feedback") { Markup(text: note) } }
-            if let calibrationError {
-                tag("p", class: "feedback") {
-                    "On the test rows, apply's confidence is off by \(Figures.fixed(100 * calibrationError, 1)) points on average."
-                }
+            tag("p", class: "feedback") { Markup(text: PlainWords.sentence(job)) }
+            if !rowNotes.isEmpty {
+                tag("ul", class: "notes") { rowNotes.map { note in tag("li", class: "feedback") { Markup(text: note) } } }
             }
         }
     }
+
+    /// The notes on the rows and on the confidence, as sentences.
+    private var rowNotes: [String] {
+        let confidence = calibrationError.map {
+            "on the test rows, apply's confidence is off by \(Figures.fixed(100 * $0, 1)) points on average"
+        }
+        return (notes + [confidence].compactMap(\.self)).map { note in
+            // The name of a file or a model keeps its case.
+            let beginsWithWord = note.prefix { $0 != " " }.allSatisfy(\.isLetter)
+            return Self.withFullStop(beginsWithWord ? note.prefix(1).uppercased() + note.dropFirst() : note)
+        }
+    }
+
+    private static func withFullStop(_ text: String) -> String { text.last.map(".?!".contains) == true ? text : text + "." }
 
     private var stageSection: Markup {
         HTMLReport.section(
@@ -311,7 +328,9 @@ extension ImprovementResult {
                 tag("pre") { Markup(text: excerpt(of: text)) }
             }
         }
-        return HTMLReport.section(title, note: rows.isEmpty ? "None was found." : note) {
+        let usual = usualRemark(of: rows)
+        let lead = note + (usual.map { " Unless a row says otherwise: " + withFullStop(excerpt(of: $0)) } ?? "")
+        return HTMLReport.section(title, note: rows.isEmpty ? "None was found." : lead) {
             rows.map { row in
                 tag("div", class: "example") {
                     tag("p", class: "kicker") { Markup(text: row.place) }
@@ -320,9 +339,16 @@ extension ImprovementResult {
                         answer("given", row.given)
                         answer(other, row.answered)
                     }
-                    tag("p", class: "feedback") { Markup(text: excerpt(of: row.remark)) }
+                    if row.remark != usual { tag("p", class: "feedback") { Markup(text: excerpt(of: row.remark)) } }
                 }
             }
         }
+    }
+
+    /// The one-line remark that most rows share, and that is therefore stated once; nil if there is none, or if a row has no remark.
+    private static func usualRemark(of rows: [Row]) -> String? {
+        let remarks = rows.map(\.remark)
+        guard remarks.count > 1, !remarks.contains("") else { return nil }
+        return remarks.first { remark in 2 * remarks.count { $0 == remark } > remarks.count && !remark.contains(where: \.isNewline) }
     }
 }

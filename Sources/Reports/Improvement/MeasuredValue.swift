@@ -30,4 +30,7 @@ public struct MeasuredValue: Sendable, Hashable, Codable {
         self.difference = difference
         self.pValue = pValue
     }
+
+    /// Whether accuracy is worth showing beside the primary measure with this key; scores on a scale are hardly ever met exactly.
+    package static func showsAccuracy(besidePrimary key: String?) -> Bool { key != "spearman" }
 }

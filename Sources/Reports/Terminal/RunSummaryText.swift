@@ -28,7 +28,7 @@ public func runSummaryText(
     let parent = (manifest.parentRun.map { [("parent run", $0)] } ?? []) + peers
     let heading = Array([title, withdrawn, chosen, ungated, unconfined, warnings, caveats, [StyledText()]].joined())
     let scores = scoreTable(
-        before: Scores(summary.before), after: Scores(summary.after),
+        before: Scores(summary.before).forTerminal, after: Scores(summary.after).forTerminal,
         heads: (counted(summary.after.outcomes.count, "\(summary.after.split.rawValue) problem"), "before", "after"))
     let isOnlyBase = conclusion.isUnchanged && standing == nil
     let isWorse = conclusion == .worse && standing == nil
@@ -51,24 +51,19 @@ public func runSummaryText(
 }
 
 /// The attempts of two evaluations, or of one if they are equal; empty for a task of one attempt.
-private func attemptLines(_ before: EvaluationResult, _ after: EvaluationResult, names: (String, String)) -> [StyledText] {
+func attemptLines(_ before: EvaluationResult, _ after: EvaluationResult, names: (String, String)) -> [StyledText] {
     guard let old = before.attempts, let new = after.attempts else { return [] }
     return old == new ? AttemptTable(new).lines : AttemptTable(old, of: names.0).lines + AttemptTable(new, of: names.1).lines
 }
 
-/// mean@k, pass@k, greedy and the task's measures side by side.
-func scoreTable(before: Scores, after: Scores, heads: (String, String, String)) -> [StyledText] {
-    func cells(_ estimate: Estimate, _ style: StyledText.Style) -> [StyledText] {
-        [StyledText(Figures.percent(estimate.value), style), StyledText(Figures.interval(estimate), .soft)]
-    }
-    return table(
+/// The figures of two evaluations side by side.
+func scoreTable(before: [TerminalFigure], after: [TerminalFigure], heads: (String, String, String)) -> [StyledText] {
+    table(
         columns: [
             TextColumn(heads.0), TextColumn(heads.1, isRightAligned: true), TextColumn("", isRightAligned: true),
             TextColumn(heads.2, isRightAligned: true), TextColumn("", isRightAligned: true),
         ],
-        rows: zip(before.forTerminal, after.forTerminal).map { old, new in
-            [StyledText(old.name)] + cells(old.estimate, .plain) + cells(new.estimate, .strong)
-        },
+        rows: zip(before, after).map { old, new in [StyledText(old.name)] + old.cells(.plain) + new.cells(.strong) },
         indent: 2
     )
 }
@@ -167,65 +162,6 @@ private func nextSteps(
     return [report, ("next", export)]
 }
 
-/// An evaluation on a terminal; a model named by its path is named by the last part of it.
-public func evaluationText(model: String, task: String, result: EvaluationResult, color: TerminalColor) -> String {
-    evaluationText(model: model, task: task, result: result, noun: .problem, color: color)
-}
-
-/// The same with the given word for the problems.
-///
-/// - Parameter countsTokens: False for a predictor, which writes no tokens.
-package func evaluationText(
-    model: String, task: String, result: EvaluationResult, noun: ProblemNoun, countsTokens: Bool = true, color: TerminalColor
-) -> String {
-    let scores = Scores(result), attempts = result.attempts.map { AttemptTable($0).lines } ?? []
-    let lines = table(
-        columns: [TextColumn(noun.count(scores.n, in: result.split)), TextColumn("", isRightAligned: true), TextColumn("")],
-        rows: scores.forTerminal.map {
-            [
-                StyledText($0.name), StyledText(Figures.percent($0.estimate.value), .strong),
-                StyledText(Figures.interval($0.estimate), .soft),
-            ]
-        },
-        indent: 2
-    )
-    let tokens = countsTokens ? "\(Figures.count(result.tokens)) tokens, \(Figures.plain(result.meanTokens)) for each sample, " : ""
-    let note = tokens + "\(result.unscorable) unscorable" + (result.cutOff.map { $0 > 0 ? ", \($0) cut off" : "" } ?? "")
-    return ([StyledText("\(shortName(model)) on \(task)", .soft)] + lines + [StyledText("  " + note, .soft)] + attempts)
-        .map { $0.rendered(color) }.joined(separator: "\n")
-}
-
-/// Two models on the same problems, on a terminal; paths are shortened as far as they stay distinct.
-public func comparisonText(
-    task: String, incumbent: (name: String, result: EvaluationResult), candidate: (name: String, result: EvaluationResult),
-    comparison: PairedComparison, color: TerminalColor
-) -> String {
-    comparisonText(task: task, incumbent: incumbent, candidate: candidate, comparison: comparison, noun: .problem, color: color)
-}
-
-/// The same with the given word for the problems.
-package func comparisonText(
-    task: String, incumbent: (name: String, result: EvaluationResult), candidate: (name: String, result: EvaluationResult),
-    comparison: PairedComparison, noun: ProblemNoun, color: TerminalColor
-) -> String {
-    let (result, names) = (incumbent.result, shortNames([incumbent.name, candidate.name]))
-    let scores = scoreTable(
-        before: Scores(result), after: Scores(candidate.result),
-        heads: (noun.count(result.outcomes.count, in: result.split), names[0], names[1])
-    )
-    let facts = table(
-        columns: [TextColumn(""), TextColumn("")],
-        rows: comparisonFacts(comparison, hasGreedy: result.hasGreedy && candidate.result.hasGreedy, noun: noun).map {
-            [StyledText($0.0, .soft), StyledText($0.1)]
-        },
-        indent: 2
-    )
-    return
-        ([StyledText("\(names[1]) against \(names[0]) on \(task)", .soft)] + scores
-        + attemptLines(result, candidate.result, names: (names[0], names[1])) + [StyledText()] + facts)
-        .map { $0.rendered(color) }.joined(separator: "\n")
-}
-
 /// The options that commands need besides a run's id to find it and its model; each begins with a space, and defaults are empty.
 public struct CommandPlaces: Sendable, Hashable, Codable {
     /// Finds the store, such as ` --store folder`.
@@ -266,20 +202,4 @@ private func shortened(_ path: Substring, to count: Int) -> String {
         return shortened(path[path.index(after: mark)...], to: 1)
     }
     return path.contains("/") ? path.split(separator: "/").suffix(count).joined(separator: "/") : String(path)
-}
-
-extension EvaluationResult {
-    /// Whether the only sample is the greedy response, as at temperature 0.
-    var isOnlyGreedy: Bool { temperature == 0 && hasGreedy }
-}
-
-extension Scores {
-    /// The figures of a terminal's table, which shows a greedy response once.
-    var forTerminal: [(name: String, estimate: Estimate)] {
-        if result.isOnlyGreedy { return [(name: "accuracy", estimate: greedy)] + measures }
-        var rows: [(name: String, estimate: Estimate)] = [("accuracy, sampled", meanAtK)]
-        if k > 1 { rows.append((name: "solved in \(k) tries", estimate: passAtK)) }
-        if hasGreedy { rows.append((name: "accuracy, greedy", estimate: greedy)) }
-        return rows + measures
-    }
 }
