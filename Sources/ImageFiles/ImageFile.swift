@@ -16,7 +16,8 @@ package struct ImageFile: ImageSource, Equatable {
     package init(_ path: String) { self.path = URL(fileURLWithPath: path).path }
 
     /// Whether a path or an address ends as the name of an image does.
-    package static func hasExtension(_ name: some StringProtocol) -> Bool {
+    package static func hasExtension(_ text: some StringProtocol) -> Bool {
+        let name = String(text)
         guard let point = name.utf8.suffix(5).lastIndex(of: UInt8(ascii: ".")), point != name.startIndex else { return false }
         return extensions.contains(name[point...].dropFirst().lowercased())
     }

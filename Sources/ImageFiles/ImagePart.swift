@@ -1,4 +1,4 @@
-package import Autodidact
+import Autodidact
 package import Texts
 
 /// A content part that shows an image, in the forms of OpenAI's chats and responses, Anthropic, MCP and transformers.

@@ -28,7 +28,7 @@ public struct ImageID: Sendable, Hashable, Comparable, CustomStringConvertible {
     package var mark: String { Self.opening + digest + ">" }
 
     /// The first character of a mark: a noncharacter, which Unicode reserves for a program's internal use.
-    package static let markStart: Unicode.Scalar = "\u{FDD0}"
+    package static let markStart = UTF32.decode(CollectionOfOne(0xFDD0))
 
     /// The text that stands for the image's address or its base64 in JSON that the program writes for itself.
     package var reference: String { Self.referencePrefix + digest }

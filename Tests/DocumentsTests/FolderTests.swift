@@ -58,6 +58,15 @@ struct FolderTests {
         #expect(error.map { "\($0)" }?.contains("news.en: has 13 lines, and news.de has 12") == true)
     }
 
+    @Test("archives and other files beside parallel ones are left out with a note")
+    func strays() throws {
+        let table = try table([
+            "all.src": lines { "s\($0)" }, "all.tgt": lines { "t\($0)" }, "stop.txt": lines(7) { "w\($0)" }, "words.tar.xz": "\0\0\0",
+        ])
+        #expect(try table?.rows.first == "input=s0 target=t0")
+        #expect(table?.notes.last?.hasSuffix("2 files left out: 'stop.txt', 'words.tar.xz'") == true)
+    }
+
     @Test("files of unrelated lines are a label each, even if they are equally long")
     func fileForEachLabel() throws {
         let rows = try table(["all.pos": lines { "good \($0 % 2 == 0 ? "and fine" : "")\($0)" }, "all.neg": lines { "bad \($0)" }])?.rows

@@ -22,6 +22,12 @@ struct ColumnFiles {
         return Set(names).count == names.count && stems.count > 1 && !stems.contains("") ? names : nil
     }
 
+    /// The files that differ only in their extension, such as `all.en` and `all.de`, if they are most of the files; else all.
+    static func withoutStrays(_ files: [FolderFile]) -> [FolderFile] {
+        let groups = Dictionary(grouping: files) { $0.parts[0].split(separator: ".").dropLast() }.filter { !$0.key.isEmpty }
+        return groups.values.first { $0.count > 1 && 2 * $0.count > files.count } ?? files
+    }
+
     /// Whether a word is the usual name of a column, and so no label.
     static func isColumn(_ word: String) -> Bool { FieldName.isKnown(word) || sides[word.lowercased()] != nil }
 

@@ -36,7 +36,7 @@ struct FolderReader {
     /// The extensions of other files that do not hold a value in each line.
     private static let otherSuffixes: Set = [
         "json", "xml", "yaml", "yml", "gz", "zip", "tar", "md", "html", "pdf", "png", "jpg", "py", "ipynb", "sh", "log", "toml", "sqlite",
-        "db", "job", "m2", "pkl", "npy", "bin", "gguf",
+        "db", "job", "m2", "pkl", "npy", "bin", "gguf", "xz", "bz2", "zst", "tgz", "7z", "rar", "npz", "pt", "h5", "jpeg", "gif", "docx",
     ]
     /// The names of folders whose texts have no label, as in IMDB.
     static let unlabelled: Set = ["unsup", "unlabeled", "unlabelled"]
@@ -176,7 +176,7 @@ struct FolderReader {
         }
         var areParallel: Bool?
         for split in [nil, "train", "validation", "test"] {
-            let group = files.filter { $0.split == split }
+            let group = ColumnFiles.withoutStrays(files.filter { $0.split == split })
             if group.isEmpty { continue }
             guard let names = ColumnFiles.names(of: group.map { $0.parts[0] }) else {
                 // A test file without its answers is left out.

@@ -10,6 +10,9 @@ struct CoNLLLayout {
     private typealias Line = (number: Int, cells: [String])
 
     private static let sampledBytes = 1 << 14
+    /// The number of columns of CoNLL-U and CoNLL-X, and the one with the part of speech.
+    private static let treebankWidth = 10
+    private static let wordClassColumn = 3
 
     /// Infers the layout from the start of a text; nil if the text has another format.
     init?(_ text: ArraySlice<UInt8>) {
@@ -31,6 +34,9 @@ struct CoNLLLayout {
             headerLine = all[0].cells.count == width && !Self.isSpanTag(all[0].cells[column]) ? all[0].number : nil
         } else if width == 2, sentences.count >= 5, Self.areWordClasses(all.map { $0.cells[$0.cells.count - 1] }) {
             tagColumn = 1
+            headerLine = nil
+        } else if width == Self.treebankWidth, token == 1, Self.areWordClasses(lines.map { $0[Self.wordClassColumn] }) {
+            tagColumn = Self.wordClassColumn
             headerLine = nil
         } else {
             return nil
@@ -69,6 +75,8 @@ struct CoNLLLayout {
             guard let first = cells.first else { continue }
             let mayBeComment = sentences[sentences.count - 1].isEmpty && (first == "#" || first.hasPrefix("# "))
             if mayBeComment && !cells.contains(where: isSpanTag) { continue }
+            // CoNLL-U has further lines for contractions, numbered as `1-2`, and for elided words, numbered as `1.1`.
+            if cells.count == treebankWidth && first.wholeMatch(of: /[0-9]+[-.][0-9]+/) != nil { continue }
             sentences[sentences.count - 1].append((number: index + 1, cells: cells))
         }
         return sentences.filter { !$0.isEmpty }

@@ -82,7 +82,7 @@ extension ConversationTurn {
             guard case .object(var members) = part, case .string(let type)? = members.removeValue(forKey: "type"),
                 case .string(let text)? = members.removeValue(forKey: type == "refusal" ? type : "text"),
                 ["text", "refusal", "input_text", "output_text"].contains(type),
-                members.allSatisfy({ $0.value == .null || ignoredInParts.contains($0.key) })
+                members.allSatisfy({ $0.value == .null || Self.ignoredInParts.contains($0.key) })
             else {
                 throw .unsupported(
                     "\(place)[\(index)]",

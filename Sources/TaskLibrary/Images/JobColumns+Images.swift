@@ -1,4 +1,4 @@
-import Autodidact
+package import Autodidact
 import Texts
 
 // The columns of images, whose cells `RowImages` has turned into marks.

@@ -294,8 +294,19 @@ struct AnswerSurvey {
         }
         // The end of a name such as `Paris, France`, or of a path in a hierarchy, never stands alone or in another place.
         let movable = joined.count { cell in cell.dropFirst().contains { places[$0, default: []].count > 1 } }
+        if Self.setNames.contains(column) && 2 * movable > joined.count && Self.joinsOpenLabels(sample.map(\.text)) { return true }
         let isCombined = Self.setNames.contains(column) && places.count < Set(cells).count
         return (isCombined || 2 * movable > joined.count) && share(Self.isSentence) < 0.5 && !areVectors && areSets(cells)
+    }
+
+    /// Whether most cells join a few short labels, of which some are common and many are rare, as the tags of a forum are.
+    static func joinsOpenLabels(_ texts: [String]) -> Bool {
+        let cells: [[String]] = texts.map(parts)
+        let labels: [String] = cells.flatMap { $0 }
+        guard cells.share({ 2...8 ~= $0.count }) > 0.5, labels.share({ $0.count <= 40 }) >= 0.95, texts.share(isSentence) < 0.5 else {
+            return false
+        }
+        return 2 * labels.tally.values.count { $0 == 1 } <= labels.count
     }
 
     /// The keys of the labels in a cell, in their order.

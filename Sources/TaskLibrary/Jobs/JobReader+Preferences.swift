@@ -5,6 +5,14 @@ extension JobReader {
     /// The fewest prompts of which a tenth is likely to be enough for the gate.
     private static let fewestPreferences = 160
 
+    /// Whether a row has a better and a worse response.
+    static func holdsPairs(_ file: ParsedFile) -> Bool {
+        let columns = Set(file.rows.flatMap(\.fields.members.keys)).map(JobColumns.key)
+        return PreferenceRow.pairNames.contains { names in
+            columns.contains(names.chosen) && file.rows.contains { $0.fields[names.chosen] != nil && $0.fields[names.rejected] != nil }
+        }
+    }
+
     /// Reads pairs; they keep the splits that `run --preferences` gives them.
     mutating func readPreferences(_ file: File, test: File?) throws {
         let own = try pairs(in: file), tested = try test.map { try pairs(in: $0) }

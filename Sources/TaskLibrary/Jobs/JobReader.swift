@@ -91,9 +91,7 @@ package struct JobReader {
         calls.template = main.log?.template ?? calls.template
         calls.removesTemplate = false
         let name = String(file.name.split(separator: "/").last ?? "")
-        let isPreferences =
-            kind.map { $0 == .preferences }
-            ?? (fields.answer == nil && main.rows.contains { $0.fields["chosen"] != nil && $0.fields["rejected"] != nil })
+        let isPreferences = kind.map { $0 == .preferences } ?? (fields.answer == nil && Self.holdsPairs(main))
         if let kind, hasDatabase, kind != .queries {
             throw JobError("--database would have no effect: it is for queries, not --kind \(kind.rawValue)")
         }

@@ -16,6 +16,8 @@ struct EntityAnswer {
         case entityType = "type"
         case start
         case end
+        /// The start and the end in one list.
+        case offsets
     }
 
     enum Notation: Sendable, Hashable, Codable {
@@ -117,6 +119,7 @@ struct EntityAnswer {
         .entityType: ["type", "label", "entitytype", "entitygroup", "tag", "category", "class", "kind", "slot", "entity", "name"],
         .start: ["start", "begin", "startoffset", "startchar", "charstart", "startindex", "startidx", "startpos", "startposition", "from"],
         .end: ["end", "stop", "endoffset", "endchar", "charend", "endindex", "endidx", "endpos", "endposition", "to"],
+        .offsets: ["span", "offsets", "offset", "charspan", "position", "pos", "range", "indices", "location"],
     ]
 
     private static func scalar(_ value: JSONNode) -> String? {
@@ -124,6 +127,13 @@ struct EntityAnswer {
         case .string(let text), .number(let text): text.withoutOuterSpace
         case .null, .bool, .array, .object: nil
         }
+    }
+
+    private static func pair(_ value: JSONNode) -> (start: Int, end: Int)? {
+        guard case .array(let elements) = value, elements.count == 2, let start = Int(elements[0].text.withoutZeros),
+            let end = Int(elements[1].text.withoutZeros)
+        else { return nil }
+        return (start, end)
     }
 
     private mutating func read(tags: [String], as notation: Notation) {
@@ -152,10 +162,15 @@ struct EntityAnswer {
             var unread: [String: String] = [:]
             for key in members.keys.sorted() where members[key] != JSONNode.null { unread[key.lowercased().filter(\.isLetter)] = key }
             var keys: [String] = []
-            // The type goes first: `entity` is the type, unless another member is.
-            for role in [Role.entityType, .text, .start, .end] {
-                guard let usual = Self.usualKeys[role]?.first(where: { unread[$0] != nil }), let key = unread.removeValue(forKey: usual)
-                else { continue }
+            let hasStart = Self.usualKeys[.start, default: []].contains { unread[$0] != nil }
+            // The order decides names with two meanings: `span` is the text unless it is two numbers, and `entity` is the type unless
+            // another member is.
+            for role in (hasStart ? [] : [Role.offsets]) + [.entityType, .text, .start, .end] {
+                let usual = Self.usualKeys[role]?.first { name in
+                    guard let key = unread[name] else { return false }
+                    return role != .offsets || members[key].flatMap(Self.pair) != nil
+                }
+                guard let usual, let key = unread.removeValue(forKey: usual) else { continue }
                 keys.append(key)
                 roles.append(role)
             }
@@ -176,8 +191,9 @@ struct EntityAnswer {
         }
         var entity = Entity()
         for (role, value) in zip(roles, values) {
-            guard let text = Self.scalar(value) else { return false }
+            guard let text = role == .offsets ? "" : Self.scalar(value) else { return false }
             switch role {
+            case .offsets: (entity.start, entity.end) = (Self.pair(value)?.start, Self.pair(value)?.end)
             case .text: entity.text = text
             case .entityType: entity.type = text
             case .start: entity.start = Int(text.withoutZeros)

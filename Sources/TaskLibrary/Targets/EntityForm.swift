@@ -64,7 +64,7 @@ struct EntityForm: Sendable, Hashable, Codable {
     /// Whether answers state offsets.
     var hasOffsets: Bool {
         switch notation {
-        case .objects(_, let roles), .tuples(let roles): roles.contains(.start)
+        case .objects(_, let roles), .tuples(let roles): roles.contains(.start) || roles.contains(.offsets)
         case .tags, .fields: false
         }
     }
@@ -128,8 +128,8 @@ struct EntityForm: Sendable, Hashable, Codable {
             var values: [String] = parts.map { rewritten($0.text) }
             if let one = EntityAnswer("[\(json)]"), let entity = one.entities.first, let moved = offsets.trimmed(entity, in: text) {
                 for (index, part) in parts.enumerated() {
-                    let role = one.role(of: part.name, at: index)
-                    if role == .start { values[index] = "\(moved.start)" } else if role == .end { values[index] = "\(moved.end)" }
+                    guard let role = one.role(of: part.name, at: index), role != .text, role != .entityType else { continue }
+                    values[index] = Self.values(of: EntityAnswer.Entity(start: moved.start, end: moved.end), roles: [role])[0]
                 }
             }
             return json.hasPrefix("{") ? JSONLine.object(keys: parts.compactMap(\.name), values: values) : JSONLine.list(values)
@@ -196,6 +196,7 @@ struct EntityForm: Sendable, Hashable, Codable {
             case .entityType: return entity.type.jsonLiteral
             case .start: return "\(entity.start ?? 0)"
             case .end: return "\(entity.end ?? 0)"
+            case .offsets: return JSONLine.list(values(of: entity, roles: [.start, .end]))
             }
         }
     }

@@ -9,7 +9,14 @@ struct PreferenceRow: Sendable, Hashable {
     let doubt: Float
 
     /// The fields that hold responses.
-    static let responses: Set<String> = ["chosen", "rejected", "completion"]
+    static let responses = Set(["completion"] + pairNames.flatMap { [$0.chosen, $0.rejected] })
+
+    /// The names under which data sets and OpenAI's fine-tuning have the better and the worse response.
+    static let pairNames: [(chosen: String, rejected: String)] = [
+        ("chosen", "rejected"), ("preferred_output", "non_preferred_output"), ("chosen_response", "rejected_response"),
+        ("response_chosen", "response_rejected"), ("chosen_answer", "rejected_answer"), ("preferred_response", "rejected_response"),
+        ("preferred", "dispreferred"), ("preferred", "rejected"), ("response_j", "response_k"),
+    ]
 
     /// The row that an object's members state; `hasDecimalCommas` says how a table writes its numbers.
     init(_ members: [String: JSONNode], hasDecimalCommas: Bool = false, isFlat: Bool = false) throws(TaskFileFault) {
@@ -18,6 +25,11 @@ struct PreferenceRow: Sendable, Hashable {
             let plain = name.withoutOuterSpace.lowercased()
             said[members[plain] == nil ? plain : name] = value.withSpelledTurns
         }
+        // OpenAI's fine-tuning has the conversation and its tools within `input`.
+        if said["prompt"] == nil, case .object(let input)? = said["input"], let messages = input["messages"] {
+            (said["prompt"], said["tools"], said["input"]) = (messages, input["tools"] ?? said["tools"], nil)
+        }
+        let names = Self.pairNames.first { said[$0.chosen] != nil && said[$0.rejected] != nil } ?? Self.pairNames[0]
         func value(_ field: String) throws(TaskFileFault) -> JSONNode {
             guard let value = said[field] else { throw .preference(.missing(field: field, known: members.keys.sorted())) }
             return value
@@ -34,7 +46,7 @@ struct PreferenceRow: Sendable, Hashable {
             return try Written.prompt(prompt, field: "prompt", in: said, isFlat: isFlat)
         }
         let noPrompt = TaskFileFault.preference(.missing(field: "prompt", known: members.keys.sorted()))
-        if said["chosen"] == nil && said["rejected"] == nil && said["completion"] != nil {
+        if said[names.chosen] == nil && said[names.rejected] == nil && said["completion"] != nil {
             let response = try written("completion")
             guard let prompt = response.prompt == nil ? try stated() : response.prompt else { throw noPrompt }
             conversation = prompt
@@ -42,7 +54,7 @@ struct PreferenceRow: Sendable, Hashable {
             (chosen, rejected) = isGood ? (response.text, nil) : (nil, response.text)
             return
         }
-        var (first, second) = (try written("chosen"), try written("rejected"))
+        var (first, second) = (try written(names.chosen), try written(names.rejected))
         if let one = first.prompt, let other = second.prompt, one.asked != other.asked { throw .preference(.twoPrompts) }
         if let prompt = first.prompt ?? second.prompt {
             conversation = prompt

@@ -25,6 +25,7 @@ struct ColumnFinderTests {
             ["question,sentence,label", "#u,#t,#2", "sentence,question > label"],
             ["comment,parent_comment,label", "#u,#t,#2", "comment,parent_comment > label"],
             ["prompt,response,is_safe", "#t,#u,#2", "prompt,response > is_safe", "is_safe"],
+            ["Target,Tweet,Stance", "k#5,#t,#c", "Target,Tweet > Stance"],
             ["Article,Question,Answer", "#t,Which room is it?,#w", "Article,Question > Answer"],
         ] as [[String]])
     func texts(file: [String]) async throws {
@@ -95,6 +96,40 @@ struct ColumnFinderTests {
         #expect(reader.job.header.codec?.kind == .entities)
     }
 
+    @Test("take entities whose offsets are one pair, and write them so", arguments: ["span", "offsets"])
+    func pairedOffsets(key: String) async throws {
+        let job = try await SampleTable("", ##"{"text":"#t","entities":[{"name":"lamp","\##(key)":[4,8],"type":"#c"}]}"##).read().job
+        let form = try #require(EntityForm(job.rows, mayOmitMembers: false, leastShare: 1))
+        #expect(job.header.codec?.kind == .entities)
+        let response = form.response(for: [Target.Span(2..<6, type: 0)], in: "a door is open")
+        #expect(response.replacing(" ", with: "") == #"[{"name":"door","\#(key)":[2,6],"type":"bulb"}]"#)
+    }
+
+    @Test("take joined tags for sets of labels, although many are rare")
+    func rareTags() async throws {
+        let table = SampleTable("title,score,tags") { "#t,#5," + ($0 % 2 == 0 ? "#c|k#5|#w" : "k#5|#w|#c") }
+        let reader = try await table.read()
+        #expect(roles(reader) == "title > tags" && reader.job.header.kind == .labelSets)
+    }
+
+    @Test(
+        "of preferences may have other names, or OpenAI's form",
+        arguments: [
+            ##"{"question":"#t","response_j":"#u","response_k":"no"}"##,
+            ##"{"prompt":"#t","Chosen_Response":"#u","Rejected_Response":"no"}"##,
+            ##"{"input":{"messages":[{"role":"user","content":"#t"}]},"preferred_output":[{"role":"assistant","content":"#u"}],"##
+                + #""non_preferred_output":[{"role":"assistant","content":"no"}]}"#,
+        ])
+    func preferences(pattern: String) async throws {
+        let file = (0..<400).map { SampleTable.filled(pattern, row: $0) }.joined(separator: "\n")
+        let reader = try await JobReader(
+            (name: "rows", bytes: Array(file.utf8)), test: nil, foundTests: [], fields: RowFields(), kind: nil, hasDatabase: false
+        ) { _ in TextVerifier() }
+        let row = try #require(reader.job.rows.first)
+        #expect(reader.job.header.kind == .preferences)
+        #expect([row.prompt, row.response, row.rejected] == ["#t", "#u", "no"].map { SampleTable.filled($0, row: 0) })
+    }
+
     @Test("have a chatbot's intents as the answers, and not the entities beside them", arguments: ["intent", "label"])
     func intents(column: String) async throws {
         let table = SampleTable("") { row in
@@ -154,7 +189,7 @@ struct ColumnFinderTests {
             ],
             ["Beiwerk,Wortlaut,Fach", "#u,#t,#c", "Fach;Beiwerk"],
             ["english,german", "#u,bitte schickt heute jemanden mit neuen Birnen #w", "german;english"],
-            ["Tweet,Target,Stance", "#t,k#5,#c", "Stance;Target"],
+            ["text,Fach,record_type", "#t,#c,k#2", "record_type;Fach"],
             ["title,text", "Note on #w,#t", "title"],
         ] as [[String]])
     func unclear(file: [String]) async throws {

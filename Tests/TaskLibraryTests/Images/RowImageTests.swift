@@ -32,7 +32,13 @@ final class RowImageTests: Sendable {
         return try await JobReader(
             (path, try embedded?.rows ?? [UInt8](Data(contentsOf: URL(fileURLWithPath: path)))), test: nil, foundTests: [], fields: fields,
             kind: nil, hasDatabase: false, options: options
-        ) { kind -> any RowVerifier in kind == .labels ? LabelVerifier() : kind == .text ? TextVerifier() : AnswerVerifier(.stated) }
+        ) { kind -> any RowVerifier in
+            switch kind {
+            case .labels: LabelVerifier()
+            case .text: TextVerifier()
+            default: AnswerVerifier(.stated)
+            }
+        }
     }
 
     private func read(
@@ -125,7 +131,7 @@ final class RowImageTests: Sendable {
         #expect(try EmbeddedImages(path: folder + "rows.jsonl") != nil && text.rows[0].prompt == quoted && !text.header.hasImages)
     }
 
-    @Test("a text that spells the mark of a known image stays text", arguments: ["\u{FDD0}", "\\ufdd0"])
+    @Test("a text that spells the mark of a known image stays text", arguments: [String(ImageID.markStart), "\\ufdd0"])
     func forged(start: String) async throws {
         let image = ImageAttachment(try DrawnImage(0).png)
         let mark = start + image.id.mark.dropFirst()

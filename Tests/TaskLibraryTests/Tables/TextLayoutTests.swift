@@ -18,6 +18,14 @@ struct TextLayoutTests {
         #expect(try rows(text + text.replacing("Ulm", with: "Hof")) == expected)
     }
 
+    @Test("a treebank gives its parts of speech, without contractions and elided words")
+    func treebank() throws {
+        let words = ["1-2\tam\t_\t_", "1\tan\tan\tADP", "2\tdem\tder\tDET", "2.1\tist\tsein\tAUX", "3\tSee\tSee\tNOUN"]
+        let sentence = "# text = am See\n" + words.map { $0 + "\t_\t_\t0\troot\t_\t_\n" }.joined() + "\n"
+        let expected = #"{"tokens":["an","dem","See"],"tags":["ADP","DET","NOUN"]}"#
+        #expect(try rows(sentence + sentence) == [expected, expected])
+    }
+
     @Test("a token without a tag is refused with its line")
     func missingTag() {
         let error = #expect(throws: TaskFileError.self) { try rows(String(repeating: "born O\nin O\nUlm B-LOC\n\n", count: 10) + "Hof\n") }

@@ -72,7 +72,9 @@ struct AnswerRanking {
         }
         let runnerUp = rivals.first?.evidence ?? 0
         if best.nameEvidence >= Self.usual { return best.evidence > runnerUp && runnerUp < Self.usual + Self.closed ? best : nil }
-        if best.evidence >= Self.closed && best.evidence >= runnerUp + Self.lead { return best }
+        // A word such as `type` as often describes a row, and so does not decide between two columns of categories.
+        let isContested = best.columns.count == 1 && best.nameEvidence <= Self.weak && best.profile.content != .spans && runnerUp >= Self.closed
+        if best.evidence >= Self.closed && best.evidence >= runnerUp + Self.lead && !isContested { return best }
         return isOnlyOther(best) ? best : nil
     }
 
@@ -130,6 +132,7 @@ struct AnswerRanking {
     /// The evidence for a column; nil if it cannot hold answers.
     private func candidate(_ profile: ColumnProfile) -> Candidate? {
         let name = profile.name
+        if pool.contains(where: { name.isTopic(of: $0.name) }) { return Candidate(columns: [profile], evidence: 0, isInput: true) }
         if JobColumns.answerNames.contains(name.key) { return usualCandidate(profile) }
         let isRare = profile.count < ColumnProfile.fewestValues && profile.isMostlyEmpty
         if name.isIdentifier || isRare || profile.content == .constant && pool.count > (main == nil ? 1 : 2) { return nil }
@@ -167,7 +170,7 @@ struct AnswerRanking {
             candidate.evidence += 1
             return candidate
         }
-        // In stance detection, `target` holds the topic on which the stance is taken.
+        // `target` may hold the topic on which an opinion is given.
         if key == "target" && profile.content == .category && !profile.isNumeric { candidate.evidence = Self.usual }
         if profile.name.isLabel && (profile.isWorded || profile.content == .identifier) && !profile.repeats {
             (candidate.evidence, candidate.nameEvidence) = (Self.closed, Self.weak)

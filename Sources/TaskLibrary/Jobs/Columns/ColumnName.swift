@@ -18,7 +18,7 @@ struct ColumnName {
         """)
     /// Words for a class that as often only describes a row.
     private static let groupWords = set(
-        "type kind priority severity urgency department specialty queue team area group cluster flag recommended mood")
+        "type kind condition priority severity urgency department specialty queue team area group cluster flag recommended mood")
     private static let scoreWords = set("score rating star similarity relatedness relevance grade quality overall")
     private static let amountWords = set("price cost salary wage income revenue sale profit amount fare fee rent charge preis precio prix")
     private static let responseWords = set(
@@ -80,6 +80,9 @@ struct ColumnName {
 
     /// Whether it is the name or the id of a class, such as `category_id`.
     var namesClass: Bool { ["name", "id", "index", "idx"].contains(head) && (isLabel || isGroup) }
+
+    /// Whether the other column holds stances, and this one the topics on which they are taken.
+    func isTopic(of other: ColumnName) -> Bool { other.has(["stance"]) && ["target", "topic"].contains(head) }
 
     /// Whether the names differ only in a number or a letter, as `sentence1` and `sentence2` do.
     func isSibling(of other: ColumnName) -> Bool { words != other.words && !stem.isEmpty && stem == other.stem }

@@ -70,6 +70,8 @@ struct ColumnProfile {
         let nested: [JSONNode] = values.evenlySpaced(atMost: Self.mostExamined).map(\.spelled).filter(Self.isNested)
         if 10 * nested.count >= 9 * min(values.count, Self.mostExamined) {
             examine(nested: nested)
+        } else if !repeats && !isNumeric && name.isLabel && AnswerSurvey.joinsOpenLabels(counted) {
+            (content, repeats) = (.list, true)
         } else {
             content = isNumeric ? content(ofNumbers: texts) : content(ofTexts: texts)
         }

@@ -148,7 +148,7 @@ struct InputChoice {
     /// Whether the name or the content of a companion says that it is a part of the input.
     private func belongs(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
         let name = other.name
-        if name.isSibling(of: main.name) { return true }
+        if name.isSibling(of: main.name) || answer.map({ name.isTopic(of: $0.name) }) == true { return true }
         if !other.isText && other.content != .identifier && profiles.pointsInto(main, other) { return true }
         if other.content == .category { return false }
         if name.isResponse || name.isAnswer { return other.isText && judgesResponses }
