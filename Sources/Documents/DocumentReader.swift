@@ -108,6 +108,8 @@ struct DocumentReader {
         } else if YAMLText.isLikely(lines.prefix(50)) || isNamedYAML && !isTable(text) {
             try read(try JSONDocument(whole: try YAMLText.json(of: text)[...]))
             guard !records.isEmpty else { throw .unconvertible("the YAML has no records; write a list of items with 'text' and 'label'") }
+        } else if let layout = TaggedLines(lines) {
+            records = try layout.records(of: try TextLine.all(in: text))
         } else if let layout = LabelledLines(lines), layout == .fastText ? !isTable(text, between: "\t") : !isTable(text) {
             records = try layout.records(of: try TextLine.all(in: text))
             notes = ["each line is taken for a label and a text; if that is wrong, name the columns in a first line"]

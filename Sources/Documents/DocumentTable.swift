@@ -42,7 +42,8 @@ package struct DocumentTable: Sendable {
             let values = named.map { name in [plain, shaped].map { $0.lazy.compactMap { $0.value(at: name) }.first { !$0.isEmpty } } }
             guard values.allSatisfy({ $0[0] != nil }) else { return false }
             // A list of examples may have the name that each of them gets.
-            return values.contains { $0[1] == nil } || namesAll && values.allSatisfy { $0[0]?.isList == $0[1]?.isList }
+            let areAlike = values.allSatisfy { $0[0]?.isList == $0[1]?.isList && $0[0]?.isListOfLists == $0[1]?.isListOfLists }
+            return values.contains { $0[1] == nil } || namesAll && areAlike
         }
     }
 

@@ -52,9 +52,9 @@ struct ColumnFiles {
         if names.count <= 8, areNamed.allSatisfy({ $0 }) || areEqual && areNamed.mostSatisfy({ $0 }) { return true }
         if areEqual, lines.contains(where: { 4 * Set($0.map(\.text)).count <= $0.count }) { return true }
         // A missing line shifts only the lines below it.
-        let count = min(lines.map(\.count).min() ?? 0, 100)
+        let count = min(lines.map(\.count).min() ?? 0, areEqual ? 2_000 : 100)
         let lengths = lines.map { $0.prefix(count).map { Double($0.text.utf8.count) } }
-        let least = max(0.4, 3 / Double(count).squareRoot())
+        let least = max(areEqual ? 0.2 : 0.4, 3 / Double(count).squareRoot())
         return lengths.dropFirst().allSatisfy { Self.correlation(lengths[0], $0) >= min(least, 0.9) }
     }
 

@@ -35,7 +35,7 @@ struct RecordShaper {
     /// Whether a record is one row as it stands: a chat, or an input with its answer.
     static func isRow(_ record: Record) -> Bool {
         if record.fields.contains(where: \.value.isChat) { return true }
-        let hasTokens = record.fields.contains { ["tokens", "words"].contains($0.name) && $0.value.isListOfStrings }
+        let hasTokens = record.fields.contains { tokenFields.contains($0.name) && $0.value.isListOfStrings }
         let hasInput = hasTokens || record.fields.contains { FieldName.isInput($0.name) && $0.value.isString }
         return hasInput && record.fields.contains { FieldName.isAnswer($0.name) }
     }
@@ -45,7 +45,8 @@ struct RecordShaper {
 
     /// Applies the first step that fits the records, and returns whether one does.
     private mutating func takeStep() throws(RowFileFault) -> Bool {
-        if joinSegments() { return true }
+        if joinSegments() || nameConversation() { return true }
+        if try expandSentences() { return true }
         if try expandGroups() { return true }
         return liftWrappers()
     }
@@ -92,6 +93,38 @@ struct RecordShaper {
         records = children
         return true
     }
+
+    /// Replaces each text by its sentences, if `tokens` has a list for each; so may other fields, such as the tags.
+    private mutating func expandSentences() throws(RowFileFault) -> Bool {
+        let sample = records.sample
+        guard let tokens = Self.tokenFields.first(where: { sample.values(of: $0).mostSatisfy(\.isListOfLists) }),
+            sample.values(of: tokens).mostSatisfy({ $0.elements.first?.elements.allSatisfy(\.isString) == true })
+        else { return false }
+        let parallel = sample.names.filter { name in
+            sample.mostSatisfy { $0[name]?.isListOfLists == true && $0[name]?.elements.count == $0[tokens]?.elements.count }
+        }
+        var sentences: [Record] = []
+        for parent in records {
+            let lists = parallel.map { (name: $0, elements: parent[$0]?.elements ?? []) }
+            let count = parent[tokens]?.elements.count ?? 0
+            if let other = lists.first(where: { !$0.elements.isEmpty && $0.elements.count != count }) {
+                throw .unconvertible(
+                    line: parent.line,
+                    "'\(other.name.shown)' has \(counted(other.elements.count, "list")) for \(counted(count, "sentence")); give each one")
+            }
+            for index in 0..<count {
+                var sentence = parent
+                for (name, elements) in lists { sentence[name] = elements.isEmpty ? nil : elements[index] }
+                sentence.path = (parent.path.isEmpty ? "" : parent.path + ".") + "\(tokens)[\(index)]"
+                sentences.append(sentence)
+            }
+            guard sentences.count <= RowLimits.mostRows else { throw RowFileFault(.tooManyRows(limit: RowLimits.mostRows)) }
+        }
+        records = sentences
+        return true
+    }
+
+    private static let tokenFields = ["tokens", "words"]
 
     /// The fields in which chatbot tools have the name of an intent.
     private static let nameFields = ["displayName", "name"]
@@ -203,6 +236,28 @@ struct RecordShaper {
                 records[index][wrapper] = nil
                 for (name, value) in object.members { records[index].add(name, value, prefix: wrapper) }
             }
+        }
+        return true
+    }
+
+    // MARK: - Conversations
+
+    /// Makes `messages` and `tools` of fields such as `input_messages` and `input_tools`, and appends a reply that stands beside them.
+    private mutating func nameConversation() -> Bool {
+        let sample = records.sample
+        let chats = sample.names.filter { sample.values(of: $0).mostSatisfy(\.isChat) }
+        guard chats.count == 1, chats[0].hasSuffix("_messages"), !sample.names.contains("messages"),
+            !sample.names.contains(where: FieldName.isInput)
+        else { return false }
+        let tools = sample.names.first { $0.hasSuffix("_tools") && sample.values(of: $0).mostSatisfy(\.isListOfObjects) }
+        let replies = sample.names.filter { name in sample.values(of: name).mostSatisfy { $0["role"]?.text == "assistant" } }
+        for index in records.indices {
+            if replies.count == 1, let reply = records[index][replies[0]], reply.isObject, let chat = records[index][chats[0]] {
+                records[index][chats[0]] = DocumentValue(list: chat.elements + [reply])
+                records[index][replies[0]] = nil
+            }
+            records[index].rename(chats[0], to: "messages")
+            if let tools { records[index].rename(tools, to: "tools") }
         }
         return true
     }

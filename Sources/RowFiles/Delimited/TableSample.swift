@@ -66,8 +66,20 @@ package struct TableSample {
         if filled.allSatisfy(Self.isData) { return true }
         let hasText = filled.contains { Double($0) == nil && Self.isData($0) }
         if hasText && filled.contains(where: { Double($0) != nil }) { return true }
+        if !filled.contains(where: Self.isData) && namesOthers(than: recurring, columns: columns) { return false }
         // A column that is filled with its own name, or left empty, marks one label.
         return recurring.contains { column in hasText || Set(others.map { $0[column] }).subtracting([""]).count > 1 }
+    }
+
+    /// Whether the first record names another column clearly: by a word such as `text` above texts, or by none of its few values.
+    private func namesOthers(than recurring: [Int], columns known: ColumnNames) -> Bool {
+        zip(records[0], columns).enumerated().contains { place, column in
+            let (name, cells) = (column.0, Array(column.1.dropFirst()))
+            if name.isEmpty || recurring.contains(place) { return false }
+            if cells.count >= Self.fewestBelowHeader && Set(cells).count == 2 { return true }
+            let word = String(name.split(separator: "_").last ?? "")
+            return Self.areTexts(cells) && (known.isPrompt(word) || word.hasSuffix("s") && known.isPrompt(String(word.dropLast())))
+        }
     }
 
     /// Names by content: `text`, or `text1` and `text2`; `id`; `label`, `score` or `answer` if one other column is left; else `column3`.

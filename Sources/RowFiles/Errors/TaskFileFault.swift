@@ -131,7 +131,7 @@ public enum TaskFileFault: Error, Hashable, Sendable, CustomStringConvertible {
         case .noHeader: "the first line must name the columns, such as prompt and answer"
         case .noTable(let line):
             "the first line ('\(String(line.prefix(40)).shown)') names no column of texts; give a table a header such as text,label, and "
-                + "a plain list of texts a first line 'text'"
+                + "a list of prompts a first line 'text'; Autodidact does not train on plain text"
         case .unconvertible(let reason): reason
         case .repeatedColumn(let name): "the first line names column '\(name.shown)' twice; rename one of them"
         case .tooManyCells(let found, let expected):

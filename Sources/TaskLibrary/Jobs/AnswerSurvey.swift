@@ -134,7 +134,7 @@ struct AnswerSurvey {
         if isNumeric && columns.solution == nil && areScores(mayBeLabels: isClosed) { return .scores }
         if isClosed { return .labels }
         if isNumeric && share({ $0.wholeMatch(of: /0[0-9]+/) != nil }) == 0 { return .numbers }
-        if areOfSpreadsheet || respellsPrompts { return .exact }
+        if areOfSpreadsheet || respellsPrompts || reordersPrompts { return .exact }
         let isText = isFreeText && !quotesPassages
         if medianWords < Self.wordsOfProse, case let marked = share(AnswerNotation.looksLikeFormula), marked > (isText ? 0.5 : 0.1),
             2 * share(AnswerNotation.isFormula) > marked
@@ -198,7 +198,7 @@ struct AnswerSurvey {
             guard let read = EntityAnswer("[\(spans[0].text)]"), read.entities.first?.start != nil else { return false }
             others.formUnion(members.keys.filter { read.role(of: $0, at: 0) == nil && members[$0] != .null })
         }
-        return !others.isEmpty && others.map(ColumnName.init).allSatisfy { $0.describesRow || $0.isScore || $0.words.contains("token") }
+        return !others.isEmpty && others.map { ColumnName($0) }.allSatisfy { $0.describesRow || $0.isScore || $0.words.contains("token") }
     }
 
     /// Whether each answer lists alternatives, as in SQuAD and TriviaQA.
@@ -409,6 +409,15 @@ struct AnswerSurvey {
             return scalars.filter { $0.properties.generalCategory != .nonspacingMark && (Character($0).isLetter || Character($0).isNumber) }
         }
         return shareOfRows { letters($0.text).prefix(200) == letters(question(of: $0)).prefix(200) } > 0.8
+    }
+
+    /// Whether the answers are the last words of their prompts in another order, which the overlap of texts would hardly notice.
+    private var reordersPrompts: Bool {
+        shareOfRows { answer in
+            let words = answer.text.split(separator: " ")
+            let given = Array(question(of: answer).split(separator: " ").suffix(words.count))
+            return given != words && given.sorted() == words.sorted()
+        } > 0.8
     }
 
     private var isFreeText: Bool {

@@ -94,7 +94,7 @@ final class RowImageTests: Sendable {
     func roles() async throws {
         try draw(count: Self.count + 1)
         let captions = try await read { #"{"image": "\#($0).png", "text": "a street with \#($0) cars in the rain"}"# }.job
-        #expect(captions.header.columns.answer == "text" && captions.rows[0].prompt == (try DrawnImage(0).id.mark))
+        #expect(try captions.header.columns.answer == "text" && captions.rows[0].prompt == DrawnImage(0).id.mark)
         let pairs = try await read("pairs.csv", header: "before,after,label") { "\($0).png,\($0 + 1).png,\(Self.label($0))" }.job
         #expect(pairs.rows[0].prompt.images == [try DrawnImage(0).id, try DrawnImage(1).id])
     }

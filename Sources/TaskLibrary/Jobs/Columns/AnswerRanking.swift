@@ -45,7 +45,9 @@ struct AnswerRanking {
             !JobColumns.answerNames.contains($0.name.key) && !($0.isFeature && Self.evidence(ofName: $0) > Self.weak)
         }
         isTable = !hasPrompt && InputChoice.isTable(pool, hasAnswer: true)
-        main = hasPrompt || isTable ? nil : InputChoice.mainText(among: inputs, mayBeAnswer: true)
+        let text = hasPrompt || isTable ? nil : InputChoice.mainText(among: inputs, mayBeAnswer: true)
+        // Of numbered texts, a later one answers the first.
+        main = text.map { text in inputs.first { $0.column == text.column || $0.isWorded && $0.name.isSibling(of: text.name) } ?? text }
         var all: [Candidate] = pool.compactMap(candidate)
         if let group = group(among: all) {
             if group.isWhole { all.removeAll { group.candidate.contains($0.profile) } }
@@ -55,7 +57,7 @@ struct AnswerRanking {
         if all.contains(where: { $0.profile.content != .constant && ($0.nameEvidence >= Self.usual || $0.profile.content == .spans) }) {
             all.removeAll { $0.profile.content == .constant && $0.columns.count == 1 }
         }
-        for candidate in all.sorted(by: Self.precedes).prefix(2 * AnswerQuestion.mostChoices) { add(candidate) }
+        for candidate in all.sorted(by: precedes).prefix(2 * AnswerQuestion.mostChoices) { add(candidate) }
     }
 
     /// The first candidate if the evidence leaves no real choice; else nil.
@@ -121,10 +123,15 @@ struct AnswerRanking {
         if isPeer && candidates[twin].profile.isNumeric && !candidate.profile.isNumeric { candidates[twin].columns = candidate.columns }
     }
 
-    /// The order of candidates; the sort is stable, so the order of the file decides last.
-    private static func precedes(_ first: Candidate, _ second: Candidate) -> Bool {
+    /// The order of candidates: by evidence, by usual name, and then by closeness to the text, which facts about a row tend to lack.
+    private func precedes(_ first: Candidate, _ second: Candidate) -> Bool {
         func place(_ candidate: Candidate) -> Int { JobColumns.answerNames.firstIndex(of: candidate.profile.name.key) ?? .max }
-        return (second.evidence, place(first)) < (first.evidence, place(second))
+        func distance(_ candidate: Candidate) -> Int {
+            guard let text = pool.firstIndex(where: { $0.column == main?.column }), let own = pool.firstIndex(where: candidate.contains)
+            else { return 0 }
+            return own > text ? 2 * (own - text) - 1 : 2 * (text - own)
+        }
+        return (second.evidence, place(first), distance(first)) < (first.evidence, place(second), distance(second))
     }
 
     // MARK: - Evidence
@@ -133,6 +140,7 @@ struct AnswerRanking {
     private func candidate(_ profile: ColumnProfile) -> Candidate? {
         let name = profile.name
         if pool.contains(where: { name.isTopic(of: $0.name) }) { return Candidate(columns: [profile], evidence: 0, isInput: true) }
+        if profiles.annotatesTexts(profile) { return Candidate(columns: [profile], evidence: Self.weak) }
         if JobColumns.answerNames.contains(name.key) { return usualCandidate(profile) }
         let isRare = profile.count < ColumnProfile.fewestValues && profile.isMostlyEmpty
         if name.isIdentifier || isRare || profile.content == .constant && pool.count > (main == nil ? 1 : 2) { return nil }
@@ -182,6 +190,8 @@ struct AnswerRanking {
     /// The points for a name, as far as the values fit it.
     private static func evidence(ofName profile: ColumnProfile) -> Int {
         let name = profile.name
+        // In French and German, a `note` that is a number is a mark.
+        if name.words.contains("note") && profile.isNumeric && profile.content == .category { return telling }
         if profile.describesRow { return -telling }
         let isClosed = profile.content == .category || profile.content == .list && profile.repeats || profile.content == .object
         let isRight = name.words.contains { ["gold", "final", "true", "correct", "majority"].contains($0) }
@@ -205,7 +215,9 @@ struct AnswerRanking {
         switch profile.content {
         case .spans: return Self.usual
         case .category:
-            if profile.name.isVariant { return 0 }
+            if profile.name.isVariant || profile.name.isRequest { return 0 }
+            if profiles.numbersTexts(profile) { return Self.closed + Self.lead }
+            if profile.holdsCodes && Self.evidence(ofName: profile) <= 0 { return 1 }
             let isTypical = profile.counts.count <= 30 && (!profile.isNumeric || profile.length <= 3)
             return isTypical || Self.evidence(ofName: profile) > 0 ? Self.closed : Self.weak
         case .list: return profile.repeats ? Self.closed : 0

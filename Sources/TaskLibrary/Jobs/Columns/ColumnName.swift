@@ -19,7 +19,11 @@ struct ColumnName {
     /// Words for a class that as often only describes a row.
     private static let groupWords = set(
         "type kind condition priority severity urgency department specialty queue team area group cluster flag recommended mood")
-    private static let scoreWords = set("score rating star similarity relatedness relevance grade quality overall")
+    private static let scoreWords = set(
+        """
+        score rating star similarity relatedness relevance grade quality overall bewertung sterne étoile nota estrella puntuación \
+        puntuacion calificación calificacion оценка 评分
+        """)
     private static let amountWords = set("price cost salary wage income revenue sale profit amount fare fee rent charge preis precio prix")
     private static let responseWords = set(
         """
@@ -42,15 +46,17 @@ struct ColumnName {
     private static let originWords = set(
         """
         name user username author annotator rater worker source dataset fold version lang language location address country city \
-        latitude longitude year month day count vote view like retweet confidence note reason explanation justification rationale
+        latitude longitude year month day count vote view like retweet confidence note reason explanation justification rationale \
+        auteur autor utilisateur usuario
         """)
     private static let variantWords = set("original orig raw clean cleaned processed preprocessed normalized tokenized translated html")
     /// Words that are found at the end of a compound such as `reviewtext`.
     private static let endings = ["text", "title", "label", "category", "sentiment", "score", "name", "reason"]
 
-    init(_ name: String) {
+    /// - Parameter meaning: The words that the name abbreviates; nil if it is spelled out.
+    init(_ name: String, meaning: String? = nil) {
         key = JobColumns.key(name)
-        words = Self.split(name).map(Self.singular).flatMap { word -> [String] in
+        words = Self.split(meaning ?? name).map(Self.singular).flatMap { word -> [String] in
             guard let ending = Self.endings.first(where: { word.hasSuffix($0) && word.count > $0.count + 3 }) else { return [word] }
             return [String(word.dropLast(ending.count)), ending]
         }
@@ -66,8 +72,11 @@ struct ColumnName {
     var isPassage: Bool { has(Self.passageWords) }
     var isInput: Bool { isPassage || has(Self.inputWords) || JobColumns.promptNames.contains(key) }
     var isPrediction: Bool { has(["predicted", "prediction", "pred"]) }
-    var isTime: Bool { Self.timeWords.contains(head) }
-    var isIdentifier: Bool { Self.identifierWords.contains(head) && !namesClass }
+    var isTime: Bool { Self.timeWords.contains(head) || ["date", "fecha"].contains(words.first) }
+    var isIdentifier: Bool { (Self.identifierWords.contains(head) || words.first == "id" && !isInput) && !namesClass }
+
+    /// Whether it states what is asked about a text, as COPA's `asks-for` does.
+    var isRequest: Bool { words.first == "ask" }
 
     /// Whether it names another form of a text, such as `clean_text`.
     var isVariant: Bool { has(Self.variantWords) }
@@ -79,13 +88,16 @@ struct ColumnName {
     }
 
     /// Whether it is the name or the id of a class, such as `category_id`.
-    var namesClass: Bool { ["name", "id", "index", "idx"].contains(head) && (isLabel || isGroup) }
+    var namesClass: Bool { (["name", "id", "index", "idx"].contains(head) || words.first == "id") && (isLabel || isGroup) }
 
     /// Whether the other column holds stances, and this one the topics on which they are taken.
     func isTopic(of other: ColumnName) -> Bool { other.has(["stance"]) && ["target", "topic"].contains(head) }
 
     /// Whether the names differ only in a number or a letter, as `sentence1` and `sentence2` do.
-    func isSibling(of other: ColumnName) -> Bool { words != other.words && !stem.isEmpty && stem == other.stem }
+    func isSibling(of other: ColumnName) -> Bool {
+        if words == other.words || stem != other.stem { return false }
+        return !stem.isEmpty || words.count == 2 && other.words.count == 2 && words[0] == other.words[0]
+    }
 
     /// Whether it is the other name with further words, as `text_en` is `text`.
     func extends(_ other: ColumnName) -> Bool { !other.words.isEmpty && words != other.words && words.starts(with: other.words) }

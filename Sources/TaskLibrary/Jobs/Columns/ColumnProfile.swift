@@ -39,6 +39,10 @@ struct ColumnProfile {
     let isLink: Bool
     /// Whether the values, or the items of lists, come from a fixed set.
     private(set) var repeats: Bool
+    /// Whether the values are codes of letters and digits, such as `ks08`.
+    let holdsCodes: Bool
+    /// Whether the values are lists of sentences or paragraphs.
+    private(set) var listsTexts = false
     private let holdsQuestions: Bool
     /// The first value as it is written; an empty list only if all are.
     private let first: String
@@ -49,13 +53,14 @@ struct ColumnProfile {
     /// The fewest values from which a column is known to be constant or serial.
     static let fewestValues = 5
 
-    init(_ column: String, in rows: [JobFields]) {
+    /// - Parameter meaning: The words that the column's name abbreviates; nil if it is spelled out.
+    init(_ column: String, meaning: String? = nil, in rows: [JobFields]) {
         let values: [JSONNode] = rows.compactMap { $0.cell(column) }
         let counted: [String] = values.evenlySpaced(atMost: Self.mostCounted).map(\.anything.withoutOuterSpace)
         let stated = counted.filter { $0.utf8.count > 12 || !MissingValues.isMark($0) }
         let texts = (stated.isEmpty ? counted : stated).evenlySpaced(atMost: Self.mostExamined)
         self.column = column
-        name = ColumnName(column)
+        name = ColumnName(column, meaning: meaning)
         count = values.count
         filledShare = Double(values.count) / Double(max(1, rows.count))
         counts = counted.tally
@@ -64,6 +69,7 @@ struct ColumnProfile {
         words = Self.mean(texts.map(AnswerSurvey.words))
         isNumeric = texts.share { Self.number(in: $0) != nil } >= 0.9
         isLink = texts.share(Self.isLink) >= 0.9
+        holdsCodes = !isNumeric && words < 1.5 && length < 70 && texts.share(Self.isCode) >= 0.7
         holdsQuestions = texts.share { $0.last == "?" || $0.last == "？" } >= 0.6
         repeats = Self.repeats(counts)
         if counts.count == 1 && count >= Self.fewestValues { return }
@@ -121,6 +127,7 @@ struct ColumnProfile {
             EntityAnswer(JSONNode.array(list).text)?.entities.allSatisfy { $0.start != nil && !$0.type.isEmpty } == true
         }
         content = areSpans > 0.5 && items.contains(where: Self.isNested) ? .spans : .list
+        listsTexts = items.prefix(Self.mostExamined).share { !Self.isNested($0) && AnswerSurvey.words(in: $0.anything) >= 5 } > 0.5
         // Long lists hold tokens or embeddings.
         repeats = Self.mean(filled.map(\.count)) <= 6 && !items.contains(where: Self.isNested) && Self.repeats(items.map(\.anything).tally)
     }
@@ -138,11 +145,11 @@ struct ColumnProfile {
 
     private func content(ofTexts texts: [String]) -> Content {
         if isLink { return .identifier }
-        if texts.share(Self.isDate) >= 0.9 { return .date }
+        if texts.share(Self.isDate) >= 0.9 || name.isTime && length <= 40 && texts.share(Self.hasYear) >= 0.9 { return .date }
         // Utterances repeat too, once for each of a few annotators.
         let isClass = words <= 4 && length <= 60 || words <= 10 && 8 * counts.count <= count && texts.share(AnswerSurvey.isSentence) < 0.5
         if repeats && isClass { return .category }
-        if words < 1.5 && length < 70 && texts.share(Self.isCode) >= 0.7 { return .identifier }
+        if holdsCodes { return .identifier }
         if words >= 5 || length >= 70 { return .text }
         let areNames = texts.share { text in !text.split(separator: " ").contains { $0.first?.isLowercase == true } } >= 0.8
         return words >= 3 && !areNames ? .text : .phrase
@@ -181,6 +188,10 @@ struct ColumnProfile {
         let separators = Set(text.utf8.filter { !isDigit($0) })
         guard lengths.count == 3, separators.count == 1, separators.isSubset(of: "-/.".utf8), lengths[1] <= 2 else { return false }
         return lengths[0] == 4 && lengths[2] <= 2 || lengths[0] <= 2 && (lengths[2] == 4 || lengths[2] == 2 && text.contains("/"))
+    }
+
+    private static func hasYear(_ text: String) -> Bool {
+        text.utf8.split { !isDigit($0) }.contains { $0.count == 4 && ($0.starts(with: "19".utf8) || $0.starts(with: "20".utf8)) }
     }
 
     private static let dateWords = Set(

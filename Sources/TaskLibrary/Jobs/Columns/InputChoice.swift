@@ -126,7 +126,9 @@ struct InputChoice {
             let isSibling = chosen.contains { other.name.isSibling(of: $0.name) } && other.content != .constant
             let isCode = Self.isUsual(other) && other.content == .identifier && !other.isLink
             let isNamedCode = isCode && (other.name.isHeading || !chosen.contains(where: \.isWorded))
-            return other.isWorded || isSibling || isNamedCode || other.content == .category && other.words >= 1 && !other.isNumeric
+            let isListedPassage = other.listsTexts && other.name.isPassage
+            return other.isWorded || isListedPassage || isSibling || isNamedCode
+                || other.content == .category && other.words >= 1 && !other.isNumeric
         }
         if others.isEmpty { return [] }
         var reading = known
@@ -150,7 +152,8 @@ struct InputChoice {
         let name = other.name
         if name.isSibling(of: main.name) || answer.map({ name.isTopic(of: $0.name) }) == true { return true }
         if !other.isText && other.content != .identifier && profiles.pointsInto(main, other) { return true }
-        if other.content == .category { return false }
+        if other.content == .category { return name.isRequest }
+        if other.listsTexts { return true }
         if name.isResponse || name.isAnswer { return other.isText && judgesResponses }
         return name.isHeading || name.isInput && (other.isText || Self.isUsual(other) || !main.isText)
     }

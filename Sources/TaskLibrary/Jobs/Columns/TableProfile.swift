@@ -15,7 +15,10 @@ struct TableProfile {
     private static let mostRead = 60
 
     init(_ table: ColumnTable) {
-        let all: [ColumnProfile] = table.inFileOrder(table.others(besides: [])).map { ColumnProfile($0, in: table.rows) }
+        let meanings = table.has("q") && table.has("a") && !table.has("b") ? ["q": "question", "a": "answer"] : [:]
+        let all: [ColumnProfile] = table.inFileOrder(table.others(besides: [])).map {
+            ColumnProfile($0, meaning: meanings[JobColumns.key($0)], in: table.rows)
+        }
         let common: [String] = all.filter { !$0.isMostlyEmpty }.map(\.column)
         let misspellings = all.compactMap { profile -> (key: ColumnProfile, column: String)? in
             guard profile.filledShare <= 0.1, let meant = nearestName(to: profile.column, among: common),
@@ -58,6 +61,23 @@ struct TableProfile {
     func pointsInto(_ text: ColumnProfile, _ terms: ColumnProfile) -> Bool {
         let rows: [[String]] = table.rows.prefix(Self.mostCompared).map { row in [text, terms].map { row.cell($0.column)?.anything ?? "" } }
         return 10 * Set(rows).count >= 11 * Set(rows.map { $0[0] }).count && overlap(of: terms, with: text) >= 0.9
+    }
+
+    /// Whether a column lists one item for each text that another column lists, and so describes those and not the row.
+    func annotatesTexts(_ profile: ColumnProfile) -> Bool {
+        guard profile.content == .list, !profile.listsTexts else { return false }
+        let rows = table.firstRows(with: profile.column, atMost: Self.mostRead)
+        func sizes(_ column: String) -> [Int?] { rows.map { $0.cell(column)?.spelled.elements?.count } }
+        let own = sizes(profile.column)
+        return Set(own).count > 1 && columns.contains { $0.listsTexts && sizes($0.column) == own }
+    }
+
+    /// Whether a column holds the numbers of texts such as `a1` and `a2`, counted from 1.
+    func numbersTexts(_ profile: ColumnProfile) -> Bool {
+        guard profile.content == .category, profile.isNumeric, let first = columns.first(where: { $0.isWorded && $0.name.words.last == "1" })
+        else { return false }
+        let count = 1 + columns.count { $0.name.isSibling(of: first.name) }
+        return Set(profile.counts.keys) == Set((1...count).map { "\($0)" })
     }
 
     private func pairs(_ first: ColumnProfile, _ second: ColumnProfile, atMost size: Int) -> [(String, String)] {
