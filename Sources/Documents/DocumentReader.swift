@@ -20,7 +20,10 @@ struct DocumentReader {
     init?(_ text: ArraySlice<UInt8>, named name: String, options: DocumentTable.Options) throws(RowFileFault) {
         (self.text, self.name, self.options) = (RowFile.withoutFrame(text), name.lowercased(), options)
         let first = JSONCutter.content(of: self.text).first
-        if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") {
+        if let literal = PythonText(self.text) {
+            try read(try JSONDocument(whole: try literal.json()))
+            if records.isEmpty { return nil }
+        } else if first == UInt8(ascii: "{") || first == UInt8(ascii: "[") {
             guard try readJSON() else { return nil }
         } else if first == UInt8(ascii: "<") {
             guard try readXML() else { return nil }

@@ -58,6 +58,13 @@ struct FolderTests {
         #expect(error.map { "\($0)" }?.contains("news.en: has 13 lines, and news.de has 12") == true)
     }
 
+    @Test("long files of equal length are parallel even if their lines are only loosely alike")
+    func looselyParallel() throws {
+        let first = lines(600) { String(repeating: "a", count: $0 % 7 + 1) + "\(1_000 + $0)" }
+        let second = lines(600) { String(repeating: "b", count: $0 % 7 + 2 * ($0 % 11) + 1) + "\(1_000 + $0)" }
+        #expect(try table(["all.aa": first, "all.bb": second])?.rows.first == "aa=a1000 bb=b1000")
+    }
+
     @Test("archives and other files beside parallel ones are left out with a note")
     func strays() throws {
         let table = try table([

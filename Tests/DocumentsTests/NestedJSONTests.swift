@@ -146,6 +146,22 @@ struct NestedJSONTests {
         #expect(try table(intents, options: .naming(["text", "intent"], all: true))?.rows.count == 3)
     }
 
+    @Test("a text with a list of tokens for each sentence gives a row for each")
+    func sentences() throws {
+        let text = #"{"id": 1, "tokens": [["a", "b"], ["c"]], "tags": [["O", "X"], ["O"]]}"# + "\n"
+        #expect(try rows(text + text).prefix(2) == ["id=1 tags=[O,X] tokens=[a,b]", "id=1 tags=[O] tokens=[c]"])
+        #expect(try table(text + text, options: .naming(["tokens", "tags"], all: true))?.rows.count == 4)
+        #expect(refusal(text + text + text.replacing(#", ["O"]"#, with: "")).hasPrefix("f:3: 'tags' has 1 list for 2 sentences"))
+    }
+
+    @Test("a conversation under another name gets its tools and its reply")
+    func conversation() throws {
+        let row =
+            #"{"input_messages": [{"role": "user", "content": "hi"}], "input_tools": [{"name": "f"}], "#
+            + #""gold": {"role": "assistant", "content": "yo"}}"# + "\n"
+        #expect(try rows(row + row).first == "messages=[{content:hi,role:user},{content:yo,role:assistant}] tools=[{name:f}]")
+    }
+
     @Test("a fault is named with its line")
     func faults() {
         #expect(refusal("[[\"a b c\", 1],\n [\"d e f\" 2]]").hasPrefix("f:2: column 11 is not JSON"))

@@ -72,6 +72,20 @@ struct TextFormatTests {
         #expect(refusal(start + String(repeating: "<a>", count: 5_000)).contains("nested deeper"))
     }
 
+    @Test("words with their tags become tokens", arguments: ["/", ":", "_", "|"])
+    func taggedWords(mark: String) throws {
+        let lines = String(repeating: "at#O 7:30#B-TIME now#O <=> wake\n".replacing("#", with: mark), count: 12)
+        #expect(try rows(lines).first == "intent=wake tags=[O,B-TIME,O] tokens=[at,7:30,now]")
+        #expect(refusal(lines + "at noon\n").hasPrefix("f:13: a word lacks '\(mark)' and its tag"))
+    }
+
+    @Test("a list in Python is parsed", arguments: ["TRAIN_DATA = ", ""])
+    func python(start: String) throws {
+        let list = "[\n  ('to Ulm \\U0001F600', {'entities': [(3, 6, 'LOC')]}),\n  (\"it's far\", {'entities': []}),\n]\n"
+        #expect(try rows(start + list) == ["entities=[[3,6,LOC]] text=to Ulm 😀", "entities=[] text=it's far"])
+        #expect(refusal(start + list + "print(1)").contains("is not one plain list or dictionary"))
+    }
+
     @Test("fastText's labels may stand anywhere, and its texts may have commas")
     func fastText() throws {
         #expect(try rows("__label__a one, two\nthree, four __label__b\n") == ["label=a text=one, two", "label=b text=three, four"])

@@ -98,7 +98,8 @@ struct ImageJobTests {
         try scratch.write("rows.csv", ["path,question"] + (0..<3).map { "photos/\($0).png,What is it?" })
         let bodies = try await withEndpoint { [scratch] model in
             let request = ApplyRequest(run: model, file: scratch.path(input), output: scratch.path("out.csv"))
-            #expect(try await request.run(environment: RunEnvironment()).unanswered == 0)
+            let applied = try await request.run(environment: RunEnvironment())
+            #expect(applied.unanswered == 0)
         }
         for number in 0..<3 { #expect(try bodies.contains { $0.contains(try DrawnImage(number).url) }) }
         #expect(try scratch.text("out.csv").contains(input == "photos" ? "2.png,cat" : "photos/2.png,What is it?,cat"))

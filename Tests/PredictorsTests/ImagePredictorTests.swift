@@ -144,7 +144,8 @@ struct ImagePredictorTests {
         #expect(drawings.reads.withLock { Array($0.values) } == Array(repeating: 1, count: 140))
     }
 
-    @Test("fine-tuning lowers the loss, with equal bits on any number of cores and with a full scratch file", arguments: ["dinov2", "siglip"])
+    @Test(
+        "fine-tuning lowers the loss, with equal bits on any number of cores and with a full scratch file", arguments: ["dinov2", "siglip"])
     func fineTuning(family: String) throws {
         let drawings = Drawings("tuning " + family)
         // The labels are arbitrary, so that a frozen encoder cannot fit them; one row has two images, and one has none.

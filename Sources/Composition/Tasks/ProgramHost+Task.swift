@@ -87,8 +87,8 @@ extension ProgramHost {
             guard let refusal, !error.isOfLog, refusal.fault == .noRule || !request.isDocument else { throw error }
             // The reader of jobs got past the header, so its error is the cause.
             if case .noHeader = refusal.fault, request.verifier == nil { throw error }
+            if error.question != nil, request.verifier == nil { throw error }
             if refusal.fault != .noRule { throw refusal }
-            if error.question != nil { throw error }
             throw BadInput("\(error); or \(refusal.fault)")
         }
         if !reading.isTestOnly { try await prepared.unlearnReferences(host: self) }

@@ -15,7 +15,9 @@ package struct VisionConfiguration: Sendable {
     private static let mostPatches = 16_384
 
     /// The rows and columns of an input's patches.
-    var patchGrid: (rows: Int, columns: Int) { (preprocessing.height / architecture.patchSize, preprocessing.width / architecture.patchSize) }
+    var patchGrid: (rows: Int, columns: Int) {
+        (preprocessing.height / architecture.patchSize, preprocessing.width / architecture.patchSize)
+    }
 
     /// Reads a folder of transformers.
     ///
@@ -31,7 +33,8 @@ package struct VisionConfiguration: Sendable {
         guard 1...Self.mostPatches ~= rows * columns, needed == nil || rows == needed && columns == needed else {
             let wanted = needed.map { "\($0) × \($0)" } ?? "1 to \(Self.mostPatches)"
             throw EncoderError(
-                file.path, "its images have \(columns) × \(rows) patches, but the model takes \(wanted)", example: EncoderError.imageExample)
+                file.path, "its images have \(columns) × \(rows) patches, but the model takes \(wanted)", example: EncoderError.imageExample
+            )
         }
     }
 

@@ -150,7 +150,8 @@ struct VisionNetwork: Sendable {
             let pooled = tape.linear(tape.rows([0], of: attended), output)
             return tape.linear(activations(of: feedForward, for: pooled, on: tape), feedForward.down, addedTo: pooled)
         case .connector(let shuffle, let projection):
-            let joined = tape.reshape(tape.rows(patchOrder(inSquaresOf: shuffle), of: x), to: [x.count / projection.width, projection.width])
+            let joined = tape.reshape(
+                tape.rows(patchOrder(inSquaresOf: shuffle), of: x), to: [x.count / projection.width, projection.width])
             return tape.linear(joined, projection)
         }
     }

@@ -72,7 +72,8 @@ package struct VisionTransformer: Sendable {
     /// A copy for inference whose linear layers multiply in 8 bits; the projection of patches, norms and attention stay in fp32.
     package func in8Bits() -> VisionTransformer {
         VisionTransformer(
-            self, lower: Parameters(inCoarseBytes: weights.lower.specifications), upper: Parameters(inCoarseBytes: parameters.specifications))
+            self, lower: Parameters(inCoarseBytes: weights.lower.specifications),
+            upper: Parameters(inCoarseBytes: parameters.specifications))
     }
 
     /// Packs the matrices after an optimiser step, which the next pass would otherwise do on one core.

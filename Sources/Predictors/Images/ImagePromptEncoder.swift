@@ -19,7 +19,9 @@ package struct ImagePromptEncoder: SentenceEncoder {
     package init(_ source: EncoderSource, cores: Cores) throws {
         name = source.name
         features = ImageFeatures(try source.visionTransformer())
-        let digests = try (VisionConfiguration.files + ["model.safetensors"]).map { try BERTEncoder.hash(of: source.folder.appending(path: $0)) }
+        let digests = try (VisionConfiguration.files + ["model.safetensors"]).map {
+            try BERTEncoder.hash(of: source.folder.appending(path: $0))
+        }
         identity = ContentHash.hexadecimal(of: digests.joined(separator: " "))
         self.cores = cores
     }

@@ -89,6 +89,7 @@ package struct PythonLiteral {
             case "r": text += "\r"
             case "x": text += scalar(digits: 2) ?? ""
             case "u": text += scalar(digits: 4) ?? ""
+            case "U": text += scalar(digits: 8) ?? ""
             case let other?: text.append(other)
             case nil: return nil
             }

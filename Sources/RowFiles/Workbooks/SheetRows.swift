@@ -1,6 +1,6 @@
 import Texts
 
-/// The table of a workbook: the rows below the header of the only sheet that has a prompt column, or else of the one with nearly all rows.
+/// The table of a workbook: the rows below the header of its one sheet with data, or of the only one that has a prompt column.
 struct SheetRows {
     /// The names of the columns as they are written; empty for a column without a name.
     let written: [String]
@@ -21,9 +21,12 @@ struct SheetRows {
         guard let sheets = workbook?.sheets else { return nil }
         if sheets.isEmpty { throw RowFileFault(.noRows) }
         let likely = sheets.filter { $0.rows[header(of: $0, names: names)].cells.contains { names.isPrompt($0.withoutOuterSpace) } }
-        // Beside a table with over ten times their rows, the other sheets are a legend or a summary.
-        let total = sheets.reduce(0) { $0 + $1.rows.count }
-        let candidates = likely.isEmpty ? sheets.filter { $0.rows.count > 10 * (total - $0.rows.count) } : likely
+        func columns(of sheet: Workbook.Sheet) -> [String] { sheet.rows[header(of: sheet, names: names)].cells }
+        // A sheet with other columns and under a tenth of the rows is a legend or a summary.
+        let possible = likely.isEmpty ? sheets : likely
+        let candidates = possible.filter { sheet in
+            !possible.contains { $0.rows.count > 10 * sheet.rows.count && columns(of: $0) != columns(of: sheet) }
+        }
         guard candidates.count == 1 else { throw RowFileFault(.severalSheets(names: sheets.map(\.name))) }
         return try SheetRows(candidates[0], names: names)
     }

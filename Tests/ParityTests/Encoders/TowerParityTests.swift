@@ -24,7 +24,8 @@ struct TowerParityTests {
     @Test("on the committed models", arguments: families)
     func committed(family: String) throws { _ = try compare(Self.fixtures.appending(path: family)) }
 
-    @Test("on the reference's models, which then loads the saved ones", .enabled(if: Parity.folder(of: "towers") != nil, "\(Parity.reason)"))
+    @Test(
+        "on the reference's models, which then loads the saved ones", .enabled(if: Parity.folder(of: "towers") != nil, "\(Parity.reason)"))
     func made() throws {
         let root = try #require(Parity.folder(of: "towers"))
         for folder in try FileManager.default.contentsOfDirectory(at: root, includingPropertiesForKeys: nil)

@@ -26,6 +26,8 @@ struct ColumnFinderTests {
             ["comment,parent_comment,label", "#u,#t,#2", "comment,parent_comment > label"],
             ["prompt,response,is_safe", "#t,#u,#2", "prompt,response > is_safe", "is_safe"],
             ["Target,Tweet,Stance", "k#5,#t,#c", "Target,Tweet > Stance"],
+            ["code,input,output", "#t,[#n],#n", "code,input > output"],
+            ["p,a1,a2,asks-for,better", "#t,#u,call us about #w soon,k#5,#1", "p,a1,a2,asks-for > better"],
             ["Article,Question,Answer", "#t,Which room is it?,#w", "Article,Question > Answer"],
         ] as [[String]])
     func texts(file: [String]) async throws {
@@ -40,6 +42,7 @@ struct ColumnFinderTests {
             "selected,the lamp in room #w", "clean_text,#u", "text_de,die Lampe im Raum #w flackert seit Montag", "annotator_notes,#u",
             "user_description,#u", "label_description,This is a fault of the #c in the room.", "formatted_input,#t Label: #c",
             "feedback,we were told of a #c fault in #w today", "email,#w@a.test", "comments,#n",
+            "question_tag,new bulbs or wires for #w",
         ])
     func leftOut(column: String) async throws {
         let parts = column.split(separator: ",")
@@ -56,11 +59,28 @@ struct ColumnFinderTests {
         #expect(roles(try await table.read()) == "Sentence,Aspect > polarity")
     }
 
-    @Test("name a text whose role is unknown, with the option that adds it")
-    func unknownText() async throws {
-        let reader = try await SampleTable("Text,Beiwerk,label", "#t,#u,#c").read()
-        #expect(roles(reader) == "Text > label")
-        #expect(reader.notes.contains { $0.hasSuffix("if it belongs to the input, add: --prompt-field Text,Beiwerk") })
+    @Test(
+        "name a text whose role is unknown, with the option that adds it",
+        arguments: [("Text", "#t", "label"), ("Anliegen", "#t?", "label"), ("question", "#t?", "answer")])
+    func unknownText(main: String, text: String, answer: String) async throws {
+        let reader = try await SampleTable("\(main),Beiwerk,\(answer)", text + ",#u,#c").read()
+        #expect(roles(reader) == "\(main) > \(answer)")
+        #expect(reader.notes.contains { $0.hasSuffix("if it belongs to the input, add: --prompt-field \(main),Beiwerk") })
+    }
+
+    @Test("include the paragraphs of a passage, whose own labels are not the answer")
+    func listedPassage() async throws {
+        let table = SampleTable("") { row in
+            let (text, label) = row % 2 == 0 ? ("", "") : (##","and then the light in #w went out""##, #","end""#)
+            return ##"{"question":"#u?","contexts":["#t"\##(text)],"labels":["start"\##(label)],"final_decision":"k#3"}"##
+        }
+        #expect(roles(try await table.read()) == "contexts,question > final_decision")
+    }
+
+    @Test("make words that are only put in order an answer that must be equal")
+    func reordered() async throws {
+        #expect(
+            try await SampleTable("input,target", "Sort: #w pear fig apple lime,apple fig lime pear #w").read().job.header.kind == .exact)
     }
 
     @Test(
@@ -71,6 +91,10 @@ struct ColumnFinderTests {
             ["fname,dialogue,summary,topic", "dev_§,#t,#u,call #w", "dialogue > summary"],
             ["dialogue,summary,topic", "#t,#u,call §", "dialogue > summary"],
             ["ProductId,Score,Text,Time", "B#n,#5,#t,1351123#n", "Text > Score"],
+            ["id_lampe,note_lampe,date_avis,contenu_avis", "#3,#5,le 1#5 décembre 2024,#t", "contenu_avis > note_lampe"],
+            ["Herkunft,Urteil,Wortlaut", "ks0#5,#2,#t", "Wortlaut > Urteil"],
+            ["Q,A,label", "#t,#u,#3", "Q > label"],
+            ["email_text,spam", "#t,#s", "email_text > spam"],
             ["text,label,category", "#t,#3,#c", "text > category"],
             ["instruction,response,category", "#t,#u,#c", "instruction > response"],
             ["text,category_id,url", "#t,#3,https://a.test/§", "text > category_id"],
@@ -190,7 +214,8 @@ struct ColumnFinderTests {
             ["Beiwerk,Wortlaut,Fach", "#u,#t,#c", "Fach;Beiwerk"],
             ["english,german", "#u,bitte schickt heute jemanden mit neuen Birnen #w", "german;english"],
             ["text,Fach,record_type", "#t,#c,k#2", "record_type;Fach"],
-            ["title,text", "Note on #w,#t", "title"],
+            ["title,text", "Note on #w,#t", "title"], ["text1,text2", "#u,#t", "text2"],
+            ["Ort,Fach,Wortlaut", "k#2,#c,#t", "Fach;Ort"],
         ] as [[String]])
     func unclear(file: [String]) async throws {
         let table = SampleTable(file[0], file[1])

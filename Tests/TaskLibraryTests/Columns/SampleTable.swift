@@ -5,8 +5,8 @@ import Texts
 
 /// A table of 90 rows, whose cells are made from patterns.
 ///
-/// In a pattern, `§` is the row's number, `#2`, `#3` and `#5` are independent remainders of it, `#n` is an irregular number, `#w` is a
-/// word that no other row has, `#c` is one of three labels that follows `#3`, and `#t` and `#u` are sentences with few words in common.
+/// In a pattern, `§` is the row's number, `#2`, `#3` and `#5` are independent remainders of it, `#1` is `#2` plus one, `#n` is an irregular number, `#w` is a
+/// word that no other row has, `#c` is one of three labels that follows `#3`, `#s` is ham or spam, and `#t` and `#u` are sentences with few words in common.
 struct SampleTable {
     let lines: [String]
 
@@ -42,7 +42,8 @@ struct SampleTable {
         let parts: [(String, String)] = [
             ("#t", "the lamp in room #w has been flickering since Monday and nobody came to look at it"),
             ("#u", "please send somebody with new bulbs for #w today"), ("#w", word), ("#c", ["bulb", "wiring", "switch"][row % 3]),
-            ("#n", "\(row * 7_919 % 1_009 + 100)"), ("#2", "\(row % 2)"), ("#3", "\(row % 3)"), ("#5", "\(row % 5)"), ("§", "\(row)"),
+            ("#s", row % 2 == 0 ? "ham" : "spam"), ("#n", "\(row * 7_919 % 1_009 + 100)"), ("#1", "\(row % 2 + 1)"), ("#2", "\(row % 2)"),
+            ("#3", "\(row % 3)"), ("#5", "\(row % 5)"), ("§", "\(row)"),
         ]
         return parts.reduce(pattern) { $0.replacing($1.0, with: $1.1) }
     }

@@ -55,6 +55,10 @@ struct WorkbookTests {
         #expect(try rows(WorkbookWriter(sheets: [("hidden", table), ("Empty", ""), ("B", table)]).bytes).count == 1)
         let text = message(WorkbookWriter(sheets: [("Train", table), ("Test", table)]).bytes)
         #expect(text.contains("'Train', 'Test'") && text.contains("hide or delete"))
+        let large = Self.header + (0..<30).map { WorkbookWriter.row("p\($0)", "a") }.joined()
+        #expect(
+            try rows(WorkbookWriter(sheets: [("Key", WorkbookWriter.row("prompt", "the question")), ("Data", large)]).bytes).count == 30)
+        #expect(message(WorkbookWriter(sheets: [("Train", large), ("Test", table)]).bytes).contains("'Train', 'Test'"))
     }
 
     @Test("a missing header and a formula without a value are refused with their place")

@@ -75,7 +75,8 @@ struct AnswerRanking {
         let runnerUp = rivals.first?.evidence ?? 0
         if best.nameEvidence >= Self.usual { return best.evidence > runnerUp && runnerUp < Self.usual + Self.closed ? best : nil }
         // A word such as `type` as often describes a row, and so does not decide between two columns of categories.
-        let isContested = best.columns.count == 1 && best.nameEvidence <= Self.weak && best.profile.content != .spans && runnerUp >= Self.closed
+        let isContested =
+            best.columns.count == 1 && best.nameEvidence <= Self.weak && best.profile.content != .spans && runnerUp >= Self.closed
         if best.evidence >= Self.closed && best.evidence >= runnerUp + Self.lead && !isContested { return best }
         return isOnlyOther(best) ? best : nil
     }
@@ -180,7 +181,8 @@ struct AnswerRanking {
         }
         // `target` may hold the topic on which an opinion is given.
         if key == "target" && profile.content == .category && !profile.isNumeric { candidate.evidence = Self.usual }
-        if profile.name.isLabel && (profile.isWorded || profile.content == .identifier) && !profile.repeats {
+        let isChoice = ["choices", "options"].contains { profiles[$0]?.content == .list }
+        if profile.name.isLabel && (profile.isWorded || profile.content == .identifier) && !profile.repeats && !isChoice {
             (candidate.evidence, candidate.nameEvidence) = (Self.closed, Self.weak)
         }
         if profile.isMostlyEmpty { candidate.evidence -= profile.content == .object ? Self.telling : Self.closed }

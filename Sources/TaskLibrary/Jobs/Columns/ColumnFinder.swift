@@ -160,9 +160,12 @@ struct ColumnFinder {
             let mayBeRead = Self.shapeNames.contains(other.column) || other.name.isInput
             return mayBeRead && known.shows(other.column, in: table, kind: .labels)
         }
-        guard let wider = InputChoice(besides: known, in: profiles).widenedShape(reading: [main] + shown, onlyPassages: onlyByPassages)
-        else { return }
-        columns.prompt = wider
+        let choice = InputChoice(besides: known, in: profiles)
+        if let wider = choice.widenedShape(reading: [main] + shown, onlyPassages: onlyByPassages) {
+            columns.prompt = wider
+        } else if !onlyByPassages {
+            remarks += choice.remarks(onShapeReading: [main] + shown)
+        }
     }
 
     // MARK: - Answers

@@ -78,6 +78,9 @@ struct ColumnName {
     /// Whether it states what is asked about a text, as COPA's `asks-for` does.
     var isRequest: Bool { words.first == "ask" }
 
+    /// Whether it names a class of something else, as `question_tag` does.
+    var classifies: Bool { Self.labelWords.contains(head) || Self.groupWords.contains(head) }
+
     /// Whether it names another form of a text, such as `clean_text`.
     var isVariant: Bool { has(Self.variantWords) }
 

@@ -43,7 +43,8 @@ struct ColumnProfile {
     let holdsCodes: Bool
     /// Whether the values are lists of sentences or paragraphs.
     private(set) var listsTexts = false
-    private let holdsQuestions: Bool
+    /// Whether most values end in a question mark.
+    let holdsQuestions: Bool
     /// The first value as it is written; an empty list only if all are.
     private let first: String
 

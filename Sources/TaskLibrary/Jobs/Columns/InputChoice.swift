@@ -32,16 +32,27 @@ struct InputChoice {
         // Offsets refer to one text.
         let others = answer?.content == .spans ? [] : companions(of: chosen)
         let unnamed = others.filter { isUnnamed($0, beside: main) }
-        let joinsUnnamed = answer.map { !$0.isWorded } ?? (known.answer != nil)
+        let mayHoldReplies = !judgesResponses && unnamed.contains { mayReply($0, to: main) }
+        let joinsUnnamed = !mayHoldReplies && (answer.map { !$0.isWorded } ?? (known.answer != nil))
         let isOpen = joinsUnnamed && unnamed.count <= Self.mostUnnamed && (main.name.isHeading || !Self.isUsual(main) || !main.isText)
         let added = others.filter { other in belongs(other, beside: main) || isOpen && unnamed.contains { $0.column == other.column } }
         if !added.isEmpty { chosen = ordered(chosen + added) }
         let names: [String] = chosen.map(Self.storedName)
-        guard !isOpen, unnamed.count <= Self.mostUnnamed, let unread = unnamed.first(where: \.isText) else { return (names, []) }
-        let remark =
+        return (names, isOpen ? [] : remarks(onUnread: unnamed, beside: names))
+    }
+
+    /// The remarks on a text that a shape leaves out, and whose role is unknown.
+    func remarks(onShapeReading shown: [ColumnProfile]) -> [String] {
+        guard let main = shown.first else { return [] }
+        return remarks(onUnread: companions(of: shown).filter { isUnnamed($0, beside: main) }, beside: shown.map(\.column))
+    }
+
+    private func remarks(onUnread unnamed: [ColumnProfile], beside names: [String]) -> [String] {
+        guard unnamed.count <= Self.mostUnnamed, let unread = unnamed.first(where: \.isText) else { return [] }
+        return [
             "column '\(profiles.table.spelling(of: unread.column).shown)' holds text that the model does not see; if it belongs to the "
-            + "input, add: \(profiles.table.option("--prompt-field", naming: names + [unread.column]))"
-        return (names, [remark])
+                + "input, add: \(profiles.table.option("--prompt-field", naming: names + [unread.column]))"
+        ]
     }
 
     /// The columns of a shape with the texts that it leaves out; nil if it leaves out none that belongs to the input.
@@ -52,6 +63,10 @@ struct InputChoice {
         let added = companions(of: shown).filter { other in
             let isPassage = main.column == "question" && JobFields.passageNames.contains(other.name.key) && other.column != other.name.key
             if isPassage || onlyPassages { return isPassage && shown.count == 1 }
+            // Bare values, such as the arguments of a call, need the text that says what to do with them.
+            if shown.allSatisfy({ !$0.isText && $0.words < 2 }) && other.isText && isUnnamed(other, beside: main) {
+                return precedes(other, main)
+            }
             return !other.name.isHeading && other.name.key != "query" && belongs(other, beside: main)
         }
         return added.isEmpty ? nil : ordered(shown + added).map(\.column)
@@ -155,7 +170,7 @@ struct InputChoice {
         if other.content == .category { return name.isRequest }
         if other.listsTexts { return true }
         if name.isResponse || name.isAnswer { return other.isText && judgesResponses }
-        return name.isHeading || name.isInput && (other.isText || Self.isUsual(other) || !main.isText)
+        return name.isHeading || name.isInput && !name.classifies && (other.isText || Self.isUsual(other) || !main.isText)
     }
 
     /// Whether a companion's name says nothing, and it is as much a text as the main one.
@@ -163,6 +178,15 @@ struct InputChoice {
         let name = other.name
         if other.words < 1 || name.isResponse || name.isAnswer || name.isLabel || belongs(other, beside: main) { return false }
         return other.isText || other.content == .phrase && main.content != .identifier && !main.isText && !Self.isPlainlyNamed(main)
+    }
+
+    /// Whether a text follows a question, as the answer in a list of frequent questions does.
+    private func mayReply(_ other: ColumnProfile, to main: ColumnProfile) -> Bool {
+        main.holdsQuestions && other.isText && !other.holdsQuestions && precedes(main, other)
+    }
+
+    private func precedes(_ first: ColumnProfile, _ second: ColumnProfile) -> Bool {
+        profiles.columns.first { $0.column == first.column || $0.column == second.column }?.column == first.column
     }
 
     /// Whether the answer is a number or a yes or no, which rates a response beside the prompt.

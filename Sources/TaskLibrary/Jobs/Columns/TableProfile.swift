@@ -74,7 +74,8 @@ struct TableProfile {
 
     /// Whether a column holds the numbers of texts such as `a1` and `a2`, counted from 1.
     func numbersTexts(_ profile: ColumnProfile) -> Bool {
-        guard profile.content == .category, profile.isNumeric, let first = columns.first(where: { $0.isWorded && $0.name.words.last == "1" })
+        guard profile.content == .category, profile.isNumeric,
+            let first = columns.first(where: { $0.isWorded && $0.name.words.last == "1" })
         else { return false }
         let count = 1 + columns.count { $0.name.isSibling(of: first.name) }
         return Set(profile.counts.keys) == Set((1...count).map { "\($0)" })
