@@ -65,6 +65,18 @@ struct FolderTests {
         #expect(try table(["all.aa": first, "all.bb": second])?.rows.first == "aa=a1000 bb=b1000")
     }
 
+    @Test("many documents give their rows together, whether each has one or several")
+    func documents() throws {
+        let pair = "<pair><question>Where is room #?</question><answer>up</answer></pair>"
+        let files = (10..<22).map {
+            ("\($0).xml", "<all>" + String(repeating: pair.replacing("#", with: "\($0)"), count: $0 % 2 + 1) + "</all>")
+        }
+        let rows = try table(Dictionary(uniqueKeysWithValues: files))?.rows
+        #expect(rows?.count == 18 && rows?.first == "answer=up question=Where is room 10?")
+        let single = (10..<22).map { ("\($0).json", #"{"text": "t\#($0)", "label": "a"}"#) }
+        #expect(try table(Dictionary(uniqueKeysWithValues: single))?.rows.last == "label=a text=t21")
+    }
+
     @Test("archives and other files beside parallel ones are left out with a note")
     func strays() throws {
         let table = try table([
@@ -93,7 +105,7 @@ struct FolderTests {
 
     @Test(
         "other folders are no table",
-        arguments: [["1.txt", "2.txt", "3.txt"], ["all.csv", "stop.txt", "names.txt"], ["a/1.png", "a/2.png", "b/1.png", "b/2.png"]])
+        arguments: [["1.txt", "2.txt", "3.txt"], ["all.csv", "stop.txt", "names.txt"], ["a/1.wav", "a/2.wav", "b/1.wav", "b/2.wav"]])
     func others(names: [String]) throws {
         #expect(try table(Dictionary(uniqueKeysWithValues: names.map { ($0, lines { "line \($0)" }) })) == nil)
     }

@@ -150,7 +150,7 @@ struct NestedJSONTests {
     func sentences() throws {
         let text = #"{"id": 1, "tokens": [["a", "b"], ["c"]], "tags": [["O", "X"], ["O"]]}"# + "\n"
         #expect(try rows(text + text).prefix(2) == ["id=1 tags=[O,X] tokens=[a,b]", "id=1 tags=[O] tokens=[c]"])
-        #expect(try table(text + text, options: .naming(["tokens", "tags"], all: true))?.rows.count == 4)
+        #expect(try table(text + text.replacing("1", with: "2"), options: .naming(["tokens", "tags"], all: true))?.rows.count == 4)
         #expect(refusal(text + text + text.replacing(#", ["O"]"#, with: "")).hasPrefix("f:3: 'tags' has 1 list for 2 sentences"))
     }
 
@@ -159,7 +159,8 @@ struct NestedJSONTests {
         let row =
             #"{"input_messages": [{"role": "user", "content": "hi"}], "input_tools": [{"name": "f"}], "#
             + #""gold": {"role": "assistant", "content": "yo"}}"# + "\n"
-        #expect(try rows(row + row).first == "messages=[{content:hi,role:user},{content:yo,role:assistant}] tools=[{name:f}]")
+        let first = try rows(row + row.replacing("hi", with: "ho")).first
+        #expect(first == "messages=[{content:hi,role:user},{content:yo,role:assistant}] tools=[{name:f}]")
     }
 
     @Test("a fault is named with its line")

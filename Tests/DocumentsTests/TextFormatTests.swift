@@ -74,8 +74,8 @@ struct TextFormatTests {
 
     @Test("words with their tags become tokens", arguments: ["/", ":", "_", "|"])
     func taggedWords(mark: String) throws {
-        let lines = String(repeating: "at#O 7:30#B-TIME now#O <=> wake\n".replacing("#", with: mark), count: 12)
-        #expect(try rows(lines).first == "intent=wake tags=[O,B-TIME,O] tokens=[at,7:30,now]")
+        let lines = String(repeating: "at#O 7:30#B-TIME now#O please#O <=> wake\n".replacing("#", with: mark), count: 12)
+        #expect(try rows(lines).first == "intent=wake tags=[O,B-TIME,O,O] tokens=[at,7:30,now,please]")
         #expect(refusal(lines + "at noon\n").hasPrefix("f:13: a word lacks '\(mark)' and its tag"))
     }
 

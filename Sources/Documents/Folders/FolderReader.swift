@@ -17,7 +17,7 @@ extension DocumentTable {
     }
 }
 
-/// The records of a folder: a chatbot's export, a folder for each label, a file for each label, or parallel files or folders.
+/// The records of a folder: a chatbot's export, a folder for each label, a file for each label, parallel files or folders, or many documents.
 struct FolderReader {
     private(set) var records: [Record] = []
     /// Remarks for the user.
@@ -38,6 +38,8 @@ struct FolderReader {
         "json", "xml", "yaml", "yml", "gz", "zip", "tar", "md", "html", "pdf", "png", "jpg", "py", "ipynb", "sh", "log", "toml", "sqlite",
         "db", "job", "m2", "pkl", "npy", "bin", "gguf", "xz", "bz2", "zst", "tgz", "7z", "rar", "npz", "pt", "h5", "jpeg", "gif", "docx",
     ]
+    /// The fewest documents that are parts of one table; fewer are more likely its splits or versions.
+    private static let fewestDocuments = 10
     /// The names of folders whose texts have no label, as in IMDB.
     static let unlabelled: Set = ["unsup", "unlabeled", "unlabelled"]
 
@@ -49,6 +51,7 @@ struct FolderReader {
         try readDialogflow(all)
         if records.isEmpty { try readRasa(all) }
         if records.isEmpty { try readFolders(files) }
+        if records.isEmpty { try readDocuments(files) }
         let outer = files.filter { $0.parts.count == 1 }
         // Text files beside a table are more likely lists of stop words or of labels.
         if records.isEmpty, !outer.contains(where: { Self.tableSuffixes.contains($0.suffix) }) {
@@ -127,6 +130,26 @@ struct FolderReader {
             if examples != nil { _ = try self.text(of: file) }
             for example in examples ?? [] { add(example.fields, from: file, line: example.line) }
         }
+    }
+
+    // MARK: - A document in each file
+
+    /// Reads many files of JSON, XML or YAML as the parts of one document.
+    private mutating func readDocuments(_ files: [FolderFile]) throws(TaskFileError) {
+        let documents = files.filter { ["json", "xml", "yaml", "yml"].contains($0.suffix) }
+        guard documents.count >= Self.fewestDocuments, 10 * documents.count >= 9 * files.count else { return }
+        for file in documents {
+            let text = try text(of: file)
+            let found = try file.reading { () throws(RowFileFault) in
+                let json = file.suffix == "json" ? text : try (file.suffix == "xml" ? XMLText.json(of: text) : YAMLText.json(of: text))[...]
+                let document = try JSONDocument(whole: json)
+                var finder = RecordFinder(document)
+                return try RecordShaper(try finder.all(), in: document).records
+            }
+            if found.isEmpty { used.remove(file.name) }
+            for record in found { add(record.fields, from: file, line: record.line) }
+        }
+        if !records.isEmpty { notes.append("the rows of all files are taken together") }
     }
 
     // MARK: - A text in each file

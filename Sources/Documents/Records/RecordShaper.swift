@@ -109,7 +109,7 @@ struct RecordShaper {
             let count = parent[tokens]?.elements.count ?? 0
             if let other = lists.first(where: { !$0.elements.isEmpty && $0.elements.count != count }) {
                 throw .unconvertible(
-                    line: parent.line,
+                    line: parent.line ?? parent[tokens].map(document.line),
                     "'\(other.name.shown)' has \(counted(other.elements.count, "list")) for \(counted(count, "sentence")); give each one")
             }
             for index in 0..<count {

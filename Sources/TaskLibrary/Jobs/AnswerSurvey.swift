@@ -134,13 +134,14 @@ struct AnswerSurvey {
         if isNumeric && columns.solution == nil && areScores(mayBeLabels: isClosed) { return .scores }
         if isClosed { return .labels }
         if isNumeric && share({ $0.wholeMatch(of: /0[0-9]+/) != nil }) == 0 { return .numbers }
-        if areOfSpreadsheet || respellsPrompts || reordersPrompts { return .exact }
+        if areOfSpreadsheet || respellsPrompts { return .exact }
         let isText = isFreeText && !quotesPassages
         if medianWords < Self.wordsOfProse, case let marked = share(AnswerNotation.looksLikeFormula), marked > (isText ? 0.5 : 0.1),
             2 * share(AnswerNotation.isFormula) > marked
         {
             return .math
         }
+        if isText && reordersPrompts { return .exact }
         if isText || callsToolsEarlier { return .text }
         // The verifier of short answers ignores most signs.
         return share(AnswerNotation.isSymbolic) > 0.1 && !quotesPassages ? .exact : .shortAnswers
@@ -329,7 +330,7 @@ struct AnswerSurvey {
 
     /// Whether the numbers are amounts to be estimated, such as prices, and not stated in the prompts.
     private var areAmounts: Bool {
-        let isResult = name.isResponse || column == "result" || name.words.contains("expected")
+        let isResult = name.isResponse || column == "result" || name.words.contains("expected") || RowFields.mayEndInReply(column)
         let hasCurrency = share { $0.contains(where: "$€£".contains) } > 0.5
         // A prompt of many columns is a row of a table.
         guard name.isAmount || !isResult && (hasCurrency || columns.prompt.count > 2) else { return false }

@@ -28,6 +28,7 @@ struct ColumnFinderTests {
             ["Target,Tweet,Stance", "k#5,#t,#c", "Target,Tweet > Stance"],
             ["code,input,output", "#t,[#n],#n", "code,input > output"],
             ["p,a1,a2,asks-for,better", "#t,#u,call us about #w soon,k#5,#1", "p,a1,a2,asks-for > better"],
+            ["sentence,token,label", "#t,#w,#3", "sentence,token > label"],
             ["Article,Question,Answer", "#t,Which room is it?,#w", "Article,Question > Answer"],
         ] as [[String]])
     func texts(file: [String]) async throws {
@@ -92,8 +93,8 @@ struct ColumnFinderTests {
             ["dialogue,summary,topic", "#t,#u,call §", "dialogue > summary"],
             ["ProductId,Score,Text,Time", "B#n,#5,#t,1351123#n", "Text > Score"],
             ["id_lampe,note_lampe,date_avis,contenu_avis", "#3,#5,le 1#5 décembre 2024,#t", "contenu_avis > note_lampe"],
-            ["Herkunft,Urteil,Wortlaut", "ks0#5,#2,#t", "Wortlaut > Urteil"],
-            ["Q,A,label", "#t,#u,#3", "Q > label"],
+            ["Herkunft,Urteil,Wortlaut", "ks#3#5,#2,#t", "Wortlaut > Urteil"],
+            ["Q,A,label", "#t,#u,#c", "Q > label"],
             ["email_text,spam", "#t,#s", "email_text > spam"],
             ["text,label,category", "#t,#3,#c", "text > category"],
             ["instruction,response,category", "#t,#u,#c", "instruction > response"],
@@ -195,6 +196,24 @@ struct ColumnFinderTests {
         }
         #expect(try await note("Deck,Fare,Group,label", "#c,#n.5,g#5")?.hasSuffix("add a column that tells them apart") == true)
         #expect(try await note("text,label", "#t")?.hasSuffix("so delete the wrong ones") == true)
+    }
+
+    @Test("have true and false as the answer, and not the sort of row that says the same")
+    func verdicts() async throws {
+        let table = SampleTable("type,value,text") { $0 % 2 == 0 ? "copied,true,#t" : "drawn,false,#t" }
+        #expect(roles(try await table.read()) == "text > value")
+    }
+
+    @Test("that each list the texts of a label are refused")
+    func columnsOfLabels() async throws {
+        let table = SampleTable("bulb,wiring,switch") { "#t," + ($0 < 70 ? "#u" : "") + "," + ($0 < 50 ? "who turns off #w at night" : "") }
+        #expect(try await table.refusal()?.description.contains("each column seems to list the texts of one label") == true)
+    }
+
+    @Test("have `label` as the answer beside other categories, which a note names")
+    func labelBesideCategory() async throws {
+        let reader = try await SampleTable("text,category,label", "#t,#c,#2").read()
+        #expect(roles(reader) == "text > label" && reader.notes.contains { $0.hasSuffix("add: --answer-field category") })
     }
 
     @Test("name a second column that could be the answer")

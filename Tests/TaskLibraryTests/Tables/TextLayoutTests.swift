@@ -23,7 +23,7 @@ struct TextLayoutTests {
         let words = ["1-2\tam\t_\t_", "1\tan\tan\tADP", "2\tdem\tder\tDET", "2.1\tist\tsein\tAUX", "3\tSee\tSee\tNOUN"]
         let sentence = "# text = am See\n" + words.map { $0 + "\t_\t_\t0\troot\t_\t_\n" }.joined() + "\n"
         let expected = #"{"tokens":["an","dem","See"],"tags":["ADP","DET","NOUN"]}"#
-        #expect(try rows(sentence + sentence) == [expected, expected])
+        #expect(try rows(sentence + sentence.replacing("See", with: "Bach")) == [expected, expected.replacing("See", with: "Bach")])
     }
 
     @Test("a token without a tag is refused with its line")

@@ -73,7 +73,10 @@ struct AnswerRanking {
             return best.nameEvidence > Self.weak && isAlone ? best : nil
         }
         let runnerUp = rivals.first?.evidence ?? 0
-        if best.nameEvidence >= Self.usual { return best.evidence > runnerUp && runnerUp < Self.usual + Self.closed ? best : nil }
+        if best.nameEvidence >= Self.usual {
+            let isPlain = runnerUp < Self.usual + Self.closed || best.profile.name.key == "label"
+            return best.evidence > runnerUp && isPlain ? best : nil
+        }
         // A word such as `type` as often describes a row, and so does not decide between two columns of categories.
         let isContested =
             best.columns.count == 1 && best.nameEvidence <= Self.weak && best.profile.content != .spans && runnerUp >= Self.closed
@@ -86,7 +89,8 @@ struct AnswerRanking {
 
     /// The candidate that the user should hear of beside a clear winner; nil if there is none, or the winner's name leaves no doubt.
     var rival: Candidate? {
-        guard !isTable, let best = candidates.first, best.evidence <= Self.usual + Self.closed else { return nil }
+        guard !isTable, let best = candidates.first else { return nil }
+        if best.evidence > Self.usual + Self.closed { return candidates.dropFirst().first { $0.evidence >= Self.usual + Self.closed } }
         return candidates.dropFirst().first { rival in
             let profile = rival.profile
             // Numbers that are named after a label count its votes.
@@ -115,6 +119,8 @@ struct AnswerRanking {
     private func isQuoted(_ profile: ColumnProfile) -> Bool { main.map { profiles.overlap(of: profile, with: $0) >= 0.3 } ?? true }
 
     /// Appends a candidate unless an earlier one says the same; of two with usual names, the words replace the numbers.
+    ///
+    /// True and false replace a column whose name says little, since that is then likely to tell how the row was made.
     private mutating func add(_ candidate: Candidate) {
         let twin = candidates.firstIndex {
             $0.columns.count + candidate.columns.count == 2 && profiles.areTwins($0.profile, candidate.profile)
@@ -122,6 +128,8 @@ struct AnswerRanking {
         guard let twin else { return candidates.append(candidate) }
         let isPeer = candidate.nameEvidence >= min(Self.usual, candidates[twin].nameEvidence)
         if isPeer && candidates[twin].profile.isNumeric && !candidate.profile.isNumeric { candidates[twin].columns = candidate.columns }
+        let isVerdict = !candidate.profile.isNumeric && profiles.table.holdsFlags(candidate.profile.column)
+        if isVerdict && candidates[twin].nameEvidence <= Self.weak { candidates[twin].columns = candidate.columns }
     }
 
     /// The order of candidates: by evidence, by usual name, and then by closeness to the text, which facts about a row tend to lack.
@@ -219,7 +227,8 @@ struct AnswerRanking {
         case .category:
             if profile.name.isVariant || profile.name.isRequest { return 0 }
             if profiles.numbersTexts(profile) { return Self.closed + Self.lead }
-            if profile.holdsCodes && Self.evidence(ofName: profile) <= 0 { return 1 }
+            // Many codes such as `ks08` more likely name the sources of the rows.
+            if profile.holdsCodes && profile.counts.count > 10 && Self.evidence(ofName: profile) <= 0 { return 1 }
             let isTypical = profile.counts.count <= 30 && (!profile.isNumeric || profile.length <= 3)
             return isTypical || Self.evidence(ofName: profile) > 0 ? Self.closed : Self.weak
         case .list: return profile.repeats ? Self.closed : 0

@@ -208,6 +208,7 @@ struct ColumnFinder {
         let ranking = AnswerRanking(of: pool, in: profiles, hasPrompt: hasShape || !known.prompt.isEmpty)
         if found.isEmpty {
             try refuseRetrieval(ranking)
+            try refuseColumnsOfLabels()
             if let computed = computedColumn(among: pool.map(\.column)) { return setAnswer([computed]) }
             if ranking.lacksEvidence, ranking.clearWinner == nil, findAnswerWithoutColumn() { return }
         }
@@ -281,6 +282,17 @@ struct ColumnFinder {
             "\(file): \(table.listed([query.column, match.column], separator: " and ")) look like pairs for retrieval, and Autodidact does "
                 + "not train embedding models; use a library such as Sentence Transformers, or if a column holds answers, name it with "
                 + "--answer-field")
+    }
+
+    /// Refuses a table whose columns are lists of unrelated texts, each under its label; they end in different rows.
+    private func refuseColumnsOfLabels() throws(JobError) {
+        let all = profiles.columns
+        guard columns.prompt.isEmpty, all.count > 2, all.allSatisfy(\.isWorded), Set(all.map(\.count)).count > 2,
+            all.allSatisfy({ profile in table.rows.prefix(profile.count).share { $0.cell(profile.column) != nil } >= 0.98 })
+        else { return }
+        throw JobError(
+            "\(file): each column seems to list the texts of one label; write one row for each text, with the columns 'text' and 'label', "
+                + "or if a column holds answers, name it with --answer-field")
     }
 
     /// Names the cause if no conversation can be read, since their answers are then unknown and not missing.

@@ -45,7 +45,7 @@ struct ColumnName {
     /// Words for the origin of a row, and for remarks on its answer.
     private static let originWords = set(
         """
-        name user username author annotator rater worker source dataset fold version lang language location address country city \
+        name user username author annotator rater worker source dataset corpus fold version lang language location address country city \
         latitude longitude year month day count vote view like retweet confidence note reason explanation justification rationale \
         auteur autor utilisateur usuario
         """)
@@ -71,6 +71,7 @@ struct ColumnName {
     var isHeading: Bool { Self.headingWords.contains(head) }
     var isPassage: Bool { has(Self.passageWords) }
     var isInput: Bool { isPassage || has(Self.inputWords) || JobColumns.promptNames.contains(key) }
+    var isTerm: Bool { ["token", "word", "term", "aspect"].contains(head) }
     var isPrediction: Bool { has(["predicted", "prediction", "pred"]) }
     var isTime: Bool { Self.timeWords.contains(head) || ["date", "fecha"].contains(words.first) }
     var isIdentifier: Bool { (Self.identifierWords.contains(head) || words.first == "id" && !isInput) && !namesClass }

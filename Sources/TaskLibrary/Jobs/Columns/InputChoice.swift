@@ -63,10 +63,6 @@ struct InputChoice {
         let added = companions(of: shown).filter { other in
             let isPassage = main.column == "question" && JobFields.passageNames.contains(other.name.key) && other.column != other.name.key
             if isPassage || onlyPassages { return isPassage && shown.count == 1 }
-            // Bare values, such as the arguments of a call, need the text that says what to do with them.
-            if shown.allSatisfy({ !$0.isText && $0.words < 2 }) && other.isText && isUnnamed(other, beside: main) {
-                return precedes(other, main)
-            }
             return !other.name.isHeading && other.name.key != "query" && belongs(other, beside: main)
         }
         return added.isEmpty ? nil : ordered(shown + added).map(\.column)
@@ -170,6 +166,8 @@ struct InputChoice {
         if other.content == .category { return name.isRequest }
         if other.listsTexts { return true }
         if name.isResponse || name.isAnswer { return other.isText && judgesResponses }
+        // Bare values, such as the arguments of a call, need the text that says what to do with them.
+        if main.name.key == "input" && main.words < 3 && other.isText && precedes(other, main) { return true }
         return name.isHeading || name.isInput && !name.classifies && (other.isText || Self.isUsual(other) || !main.isText)
     }
 

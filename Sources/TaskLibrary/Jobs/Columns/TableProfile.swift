@@ -57,8 +57,9 @@ struct TableProfile {
         return shares.sorted().dropFirst(shares.count / 2).first ?? 0
     }
 
-    /// Whether a column holds terms of a text, and the text is repeated with other terms, as in aspect-based sentiment analysis.
+    /// Whether a column holds the term of a text that a row is about: its name says so, or the text is repeated with other terms.
     func pointsInto(_ text: ColumnProfile, _ terms: ColumnProfile) -> Bool {
+        if terms.name.isTerm && terms.content != .text { return overlap(of: terms, with: text) >= 0.9 }
         let rows: [[String]] = table.rows.prefix(Self.mostCompared).map { row in [text, terms].map { row.cell($0.column)?.anything ?? "" } }
         return 10 * Set(rows).count >= 11 * Set(rows.map { $0[0] }).count && overlap(of: terms, with: text) >= 0.9
     }
