@@ -19,7 +19,7 @@ struct ServedImageTests {
         try await Upstream.serving { upstream, model in
             let file = upstream.folder.appendingPathComponent("a.png").path
             try DrawnImage(0).write(to: file)
-            try await upstream.serve("seedling") { server in
+            try await upstream.serve("seedling", in: RunEnvironment()) { server in
                 let named = [file, "file://" + file, String(model.dropFirst("openai+".count)), try DrawnImage(0).id.reference]
                 let cases =
                     named.map { (#"{"type": "image_url", "image_url": {"url": "\#($0)"}}"#, "is not a data URL") } + [

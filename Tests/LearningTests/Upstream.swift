@@ -59,12 +59,12 @@ final class Upstream: Sendable {
 
     /// Serves a model or a run on a free port.
     func serve<Result: Sendable>(
-        _ name: String, _ change: (inout ServeRequest) -> Void = { _ in },
+        _ name: String, in environment: RunEnvironment? = nil, _ change: (inout ServeRequest) -> Void = { _ in },
         while work: @escaping @Sendable (RunningServer) async throws -> Result
     ) async throws -> Result {
         var request = ServeRequest(.runOrModel(name), address: ListenAddress(host: "127.0.0.1", port: 0))
         change(&request)
-        return try await request.run(in: try store, environment: environment, while: work)
+        return try await request.run(in: try store, environment: environment ?? self.environment, while: work)
     }
 
     /// A response with one message, whose members are given.

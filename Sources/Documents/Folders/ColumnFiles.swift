@@ -9,7 +9,9 @@ struct ColumnFiles {
     private static let mostFiles = 200
     private static let fewestLines = 5
     /// The usual names of the two sides of a parallel corpus.
-    private static let sides = ["src": "input", "source": "input", "tgt": "target", "trg": "target", "ref": "reference"]
+    private static let sides = [
+        "src": "input", "source": "input", "in": "input", "out": "output", "tgt": "target", "trg": "target", "ref": "reference",
+    ]
 
     /// The distinctive part of each file's name, such as `en` in `train.en.txt`; nil unless there are several, and all differ by words.
     static func names(of files: [String]) -> [String]? {

@@ -67,7 +67,7 @@ struct AnswerSurvey {
         if columns.joinsTokens == true || areTags || areAnnotatedSpans { return .entities }
         if needsPassageVerifier { return .passages }
         if listsAlternatives { return isFreeText && !quotesPassages ? .text : .shortAnswers }
-        if column == JobFields.referencesName && isFreeText { return .text }
+        if (column == JobFields.referencesName || listsOneText) && isFreeText { return .text }
         if areJSON { return listsLabels || flagsCategories ? .labelSets : .objects }
         if share({ AnswerNotation.markedResult(in: $0) != nil }) > 0.5 {
             if share({ AnswerNotation.markedResult(in: $0).flatMap { AnswerRule.number.reference($0) } != nil }) >= 0.9 { return .numbers }
@@ -210,6 +210,14 @@ struct AnswerSurvey {
                 if case .object(let members) = answer.value, members["aliases"] == nil, members["text"] == nil { return false }
                 return RightAnswers.all(in: answer.value).allSatisfy { if case .string = $0 { true } else { false } }
             }
+    }
+
+    /// Whether each answer is a list with one text, as in data sets whose test rows have several references.
+    private var listsOneText: Bool {
+        answers.allSatisfy { answer in
+            guard let texts = answer.value.elements, texts.count == 1, case .string = texts[0] else { return false }
+            return true
+        }
     }
 
     /// Whether nearly all answers are parts of their rows' passages.

@@ -29,6 +29,8 @@ struct ColumnFinderTests {
             ["code,input,output", "#t,[#n],#n", "code,input > output"],
             ["p,a1,a2,asks-for,better", "#t,#u,call us about #w soon,k#5,#1", "p,a1,a2,asks-for > better"],
             ["sentence,token,label", "#t,#w,#3", "sentence,token > label"],
+            ["", ##"{"question":"#t","answers":{"a":"#w","b":"no"},"correct_answers":"k#2"}"##, "answers,question > correct_answers"],
+            ["", ##"{"title":"Note §","source":["#t","#u"],"target":["we need light in #w now"]}"##, "title,source > target"],
             ["Article,Question,Answer", "#t,Which room is it?,#w", "Article,Question > Answer"],
         ] as [[String]])
     func texts(file: [String]) async throws {
@@ -94,6 +96,8 @@ struct ColumnFinderTests {
             ["ProductId,Score,Text,Time", "B#n,#5,#t,1351123#n", "Text > Score"],
             ["id_lampe,note_lampe,date_avis,contenu_avis", "#3,#5,le 1#5 décembre 2024,#t", "contenu_avis > note_lampe"],
             ["Herkunft,Urteil,Wortlaut", "ks#3#5,#2,#t", "Wortlaut > Urteil"],
+            ["corpus,sentence,Schwere", "k#3,#t,#2", "sentence > Schwere"],
+            ["questionText,answerText,topic", "#u,#t,#c", "questionText > topic"],
             ["Q,A,label", "#t,#u,#c", "Q > label"],
             ["email_text,spam", "#t,#s", "email_text > spam"],
             ["text,label,category", "#t,#3,#c", "text > category"],

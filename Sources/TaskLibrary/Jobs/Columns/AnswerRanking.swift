@@ -148,7 +148,7 @@ struct AnswerRanking {
     /// The evidence for a column; nil if it cannot hold answers.
     private func candidate(_ profile: ColumnProfile) -> Candidate? {
         let name = profile.name
-        if pool.contains(where: { name.isTopic(of: $0.name) }) { return Candidate(columns: [profile], evidence: 0, isInput: true) }
+        if pool.contains(where: profile.frames) { return Candidate(columns: [profile], evidence: 0, isInput: true) }
         if profiles.annotatesTexts(profile) { return Candidate(columns: [profile], evidence: Self.weak) }
         if JobColumns.answerNames.contains(name.key) { return usualCandidate(profile) }
         let isRare = profile.count < ColumnProfile.fewestValues && profile.isMostlyEmpty

@@ -97,6 +97,9 @@ struct ColumnName {
     /// Whether the other column holds stances, and this one the topics on which they are taken.
     func isTopic(of other: ColumnName) -> Bool { other.has(["stance"]) && ["target", "topic"].contains(head) }
 
+    /// Whether the other column says which of this one's values are right, as `correct_answers` does for `answers`.
+    func listsChoices(for other: ColumnName) -> Bool { !words.isEmpty && other.words == ["correct"] + words }
+
     /// Whether the names differ only in a number or a letter, as `sentence1` and `sentence2` do.
     func isSibling(of other: ColumnName) -> Bool {
         if words == other.words || stem != other.stem { return false }
@@ -130,6 +133,7 @@ struct ColumnName {
     private static func singular(_ word: String) -> String {
         if word.hasSuffix("ies") && word != "species" { return word.dropLast(3) + "y" }
         if word.hasSuffix("sses") { return String(word.dropLast(2)) }
-        return word.hasSuffix("s") && !["ss", "is", "has", "ies", "pos"].contains(where: word.hasSuffix) ? String(word.dropLast()) : word
+        return word.hasSuffix("s") && !["ss", "is", "us", "has", "ies", "pos"].contains(where: word.hasSuffix)
+            ? String(word.dropLast()) : word
     }
 }

@@ -91,13 +91,18 @@ struct ColumnProfile {
     var isWorded: Bool { content == .text || content == .phrase }
 
     /// Whether its name marks it as a fact about the row; a `source` of whole texts is the text to work on.
-    var describesRow: Bool { name.describesRow && !(name.key == "source" && content == .text) }
+    var describesRow: Bool { name.describesRow && !(name.key == "source" && (content == .text || listsTexts)) }
 
     /// Whether its name or its questions mark it as a part of the input.
     var isInput: Bool { name.isInput || isWorded && holdsQuestions }
 
     /// Whether it holds numbers or categories, and its name does not make them ids or times.
     var isFeature: Bool { (content == .number || content == .category) && !name.isIdentifier && !(name.isTime && length >= 10) }
+
+    /// Whether it holds what the other column's answers refer to: the topics of stances, or the choices of a quiz.
+    func frames(_ answer: ColumnProfile) -> Bool {
+        name.isTopic(of: answer.name) || (content == .list || content == .object) && name.listsChoices(for: answer.name)
+    }
 
     /// The commonest values, or the first if they do not repeat, shortened for a message.
     var examples: [String] {

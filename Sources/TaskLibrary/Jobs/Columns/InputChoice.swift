@@ -38,7 +38,9 @@ struct InputChoice {
         let added = others.filter { other in belongs(other, beside: main) || isOpen && unnamed.contains { $0.column == other.column } }
         if !added.isEmpty { chosen = ordered(chosen + added) }
         let names: [String] = chosen.map(Self.storedName)
-        return (names, isOpen ? [] : remarks(onUnread: unnamed, beside: names))
+        // A label may judge a response, or only the question.
+        let responses = others.filter { other in joinsUnnamed && other.name.isResponse && !added.contains { $0.column == other.column } }
+        return (names, remarks(onUnread: responses + (isOpen ? [] : unnamed), beside: names))
     }
 
     /// The remarks on a text that a shape leaves out, and whose role is unknown.
@@ -91,6 +93,7 @@ struct InputChoice {
     /// - Parameter mayBeAnswer: Whether the answer is among the columns.
     static func mainText(among columns: [ColumnProfile], mayBeAnswer: Bool) -> ColumnProfile? {
         let hasText = columns.contains(where: \.isText)
+        let hasQuestion = columns.contains { $0.isText && $0.name.words.contains("question") && !$0.name.isResponse }
         func rank(_ profile: ColumnProfile) -> Int {
             let name = profile.name
             let isNamed = isUsual(profile) && !name.isHeading
@@ -98,7 +101,7 @@ struct InputChoice {
             let isSort =
                 hasText && (profile.content == .category && profile.words < 2 || ambiguousNames.contains(name.key) && !profile.isWorded)
             if isNamed && !isSort && !profile.isLink { return 9 }
-            let isAside = profile.describesRow || mayBeAnswer && (name.isResponse || name.isAnswer)
+            let isAside = profile.describesRow || (mayBeAnswer || hasQuestion) && (name.isResponse || name.isAnswer)
             if profile.isWorded && profile.isInput && !name.isHeading && !isAside { return profile.isText || !hasText ? 8 : 5 }
             if profile.isText && !name.isHeading && !isAside { return 7 }
             if name.isHeading && !profile.isNumeric && (profile.isWorded || isUsual(profile)) { return 6 }
@@ -137,7 +140,8 @@ struct InputChoice {
             let isSibling = chosen.contains { other.name.isSibling(of: $0.name) } && other.content != .constant
             let isCode = Self.isUsual(other) && other.content == .identifier && !other.isLink
             let isNamedCode = isCode && (other.name.isHeading || !chosen.contains(where: \.isWorded))
-            let isListedPassage = other.listsTexts && other.name.isPassage
+            if answer.map(other.frames) == true { return true }
+            let isListedPassage = other.listsTexts && (other.name.isPassage || other.name.key == "source")
             return other.isWorded || isListedPassage || isSibling || isNamedCode
                 || other.content == .category && other.words >= 1 && !other.isNumeric
         }
@@ -161,7 +165,7 @@ struct InputChoice {
     /// Whether the name or the content of a companion says that it is a part of the input.
     private func belongs(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
         let name = other.name
-        if name.isSibling(of: main.name) || answer.map({ name.isTopic(of: $0.name) }) == true { return true }
+        if name.isSibling(of: main.name) || answer.map(other.frames) == true { return true }
         if !other.isText && other.content != .identifier && profiles.pointsInto(main, other) { return true }
         if other.content == .category { return name.isRequest }
         if other.listsTexts { return true }
