@@ -170,5 +170,5 @@ def texts(rows: list[Any], argument: str) -> list[str]:
                 raise ValueError(f"a value of type {type(item).__name__}")
             found.append(plain(item) or "")
         except ValueError as error:
-            raise RowsError(f"{argument}[{index}] is {error}; give only texts, only images, or only dictionaries", argument, index) from None
+            raise RowsError(f"{argument}[{index}] is {error}; give only texts and images, or only dictionaries", argument, index) from None
     return found

@@ -1,9 +1,10 @@
 """Counts how a stranger fares with the files of a list, such as untried/1.txt. Run it as a module in Scripts.
 
-Each file goes to `check --json` up to three times: without options; if it is refused, with the first options that the refusal prints; and
-with only --answer-field, naming the right column. Advice that is a shell command, or a mere note, is not followed. A job is right if its
-kind and its columns are the listed ones. Plain text and pairs for retrieval are right if the refusal names them and advises no option with
-a value. A job is wrong in silence if it is accepted without a warning; a note is no warning.
+Each file goes to `check --json` without options; if it is refused, with the first options that the refusal prints; and unless it is right
+at once, with only --answer-field, naming each right column (each column, if the list describes the answer by its content). Advice that is a
+shell command, or a mere note, is not followed. A job is right if its kind and its columns are the listed ones. Plain text and pairs for
+retrieval are right if the refusal names them and advises no option with a value. A job is wrong in silence if it is accepted without a
+warning; a note is no warning.
 
 A list measures the program only until the program has been changed with its files at hand.
 """

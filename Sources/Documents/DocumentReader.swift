@@ -85,16 +85,15 @@ struct DocumentReader {
         return shaper.hasChanged && !options.prefers(plain, to: shaper.records)
     }
 
-    private mutating func read(_ document: JSONDocument) throws(RowFileFault) {
-        if let examples = RasaExamples.records(in: document) {
-            records = examples
-            return
-        }
+    private mutating func read(_ document: JSONDocument) throws(RowFileFault) { (records, notes) = try Self.records(in: document) }
+
+    /// The records of a document, with remarks on the parts that are left out.
+    static func records(in document: JSONDocument) throws(RowFileFault) -> (records: [Record], notes: [String]) {
+        if let examples = RasaExamples.records(in: document) { return (examples, []) }
         var finder = RecordFinder(document)
         let shaper = try RecordShaper(try finder.all(), in: document)
-        records = shaper.records
-        notes = shaper.notes
-        if !finder.leftOut.isEmpty { notes.append("left out beside the rows: \(DocumentTable.listed(finder.leftOut))") }
+        let leftOut = finder.leftOut.isEmpty ? [] : ["left out beside the rows: \(DocumentTable.listed(finder.leftOut))"]
+        return (shaper.records, shaper.notes + leftOut)
     }
 
     // MARK: - Lines

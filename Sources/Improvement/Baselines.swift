@@ -33,15 +33,19 @@ struct Baselines {
         let commonest = Dictionary(grouping: all, by: \.reference).values.max { ($0.count, $1[0].line) < ($1.count, $0[0].line) }?[0]
             .response
         responders = [("commonest answer", { _ in commonest ?? "" })]
+        // The other baselines read only text, so images alone leave them nothing to tell rows apart by.
+        if job.header.hasImages, Set(rows.map { $0.prompt.withoutImages }).count == 1 { return }
         if job.header.kind == .labels {
             let watch = Stopwatch(clock: clock), linear = LabelClassifier(rows, labels: job.header.labels)
             responders.append((Self.linearName + part, { linear.best(for: $0).label }))
             // Cross-validation takes about twice as long again.
             if 2 * watch.seconds < 0.015 * limit { findSuspects(among: rows, labels: job.header.labels, files: files) }
         }
-        let index = NearestNeighbor(texts: rows.map(\.prompt))
-        responders.append(
-            ("nearest neighbour" + part, { index.index(nearestTo: $0.prompt).flatMap { rows[$0].response } ?? commonest ?? "" }))
+        let index = NearestNeighbor(texts: rows.map { $0.prompt.withoutImages })
+        let nearest: (Job.Row) -> String = { row in
+            index.index(nearestTo: row.prompt.withoutImages).flatMap { rows[$0].response } ?? commonest ?? ""
+        }
+        responders.append(("nearest neighbour" + part, nearest))
         // In corrections and the like, many inputs are right as they are.
         if job.header.kind.traits.mayResemblePrompt || all.contains(where: { $0.response == Self.input(of: $0) }) {
             responders.append(("copy of the input", Self.input))

@@ -204,8 +204,13 @@ public struct ServeRequest: Sendable {
         options.removeTemplate(of: winner.header)
         let predictor = try winner.opened(in8Bits: uses8BitEncoders, environment: environment)
             .skippingSystemMessage(of: winner.header, instruction: winner.card.instruction)
-        let queue = ServedPredictor(labels: predictor.codec.names, waiting: limits.waiting, limit: winner.header.columns.template?.limit) {
-            try await predictor.predictions(for: $0.map(predictor.prompt))
+        let columns = winner.header.columns
+        let readsOnlyImages: Bool = !columns.prompt.isEmpty && Set(columns.prompt).isSubset(of: columns.images ?? [])
+        let queue = ServedPredictor(labels: predictor.codec.names, waiting: limits.waiting, limit: columns.template?.limit) { asked in
+            if readsOnlyImages, !asked.allSatisfy({ $0.hasImages }) {
+                throw ConversationRefusal.images("this predictor reads only images; send one as an image part with a data URL")
+            }
+            return try await predictor.predictions(for: asked.map(predictor.prompt))
         }
         let isExport = winner.name.hasPrefix("/")
         let usual: String = isExport ? URL(fileURLWithPath: winner.name).lastPathComponent : winner.runID ?? winner.improvement

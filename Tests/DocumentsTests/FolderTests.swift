@@ -6,14 +6,14 @@ import Testing
 
 @Suite("Folders as tables")
 struct FolderTests {
-    private func table(_ files: [String: String]) throws -> DocumentTable? {
+    private func table(_ files: [String: String], namesFiles: Bool = false) throws -> DocumentTable? {
         let folder = FileManager.default.temporaryDirectory.appendingPathComponent(UUID().uuidString)
         for (name, text) in files {
             let file = folder.appendingPathComponent(name)
             try FileManager.default.createDirectory(at: file.deletingLastPathComponent(), withIntermediateDirectories: true)
             try Data(text.utf8).write(to: file)
         }
-        let table = Result { try DocumentTable(folder: folder.path) }
+        let table = Result { try DocumentTable(folder: folder.path, namesFiles: namesFiles) }
         try FileManager.default.removeItem(at: folder)
         return try table.get()
     }
@@ -75,6 +75,8 @@ struct FolderTests {
         #expect(rows?.count == 18 && rows?.first == "answer=up question=Where is room 10?")
         let single = (10..<22).map { ("\($0).json", #"{"text": "t\#($0)", "label": "a"}"#) }
         #expect(try table(Dictionary(uniqueKeysWithValues: single))?.rows.last == "label=a text=t21")
+        let sorted = Dictionary(uniqueKeysWithValues: (10..<22).map { ("k\($0 % 2)/\($0).json", #"{"text": "t\#($0)"}"#) })
+        #expect(try table(sorted, namesFiles: true)?.rows.last == "file=k1/21.json:1 label=k1 text=t21")
     }
 
     @Test("archives and other files beside parallel ones are left out with a note")

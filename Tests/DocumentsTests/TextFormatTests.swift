@@ -79,7 +79,7 @@ struct TextFormatTests {
         #expect(refusal(lines + "at noon\n").hasPrefix("f:13: a word lacks '\(mark)' and its tag"))
     }
 
-    @Test("a list in Python is parsed", arguments: ["TRAIN_DATA = ", ""])
+    @Test("a list in Python is parsed", arguments: ["TRAIN_DATA = ", "", "# rows\nimport spacy\n\nrows = "])
     func python(start: String) throws {
         let list = "[\n  ('to Ulm \\U0001F600', {'entities': [(3, 6, 'LOC')]}),\n  (\"it's far\", {'entities': []}),\n]\n"
         #expect(try rows(start + list) == ["entities=[[3,6,LOC]] text=to Ulm 😀", "entities=[] text=it's far"])

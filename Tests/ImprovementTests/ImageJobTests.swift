@@ -53,6 +53,8 @@ struct ImageJobTests {
         #expect(prepared.job.header.labels == ["cat", "dog"] && prepared.job.rows.count { $0.reference == nil } == 1)
         #expect(prepared.introduction[0].contains("images in 'image', answers in 'label'"))
         #expect(prepared.introduction.contains { $0.contains("[image ") })
+        let baselines = Baselines(of: prepared.job, files: prepared.files, within: 60, clock: TickingClock())
+        #expect(baselines.responders.map { $0.name } == ["commonest answer"])
     }
 
     @Test("a broken file in a folder is named by its path")

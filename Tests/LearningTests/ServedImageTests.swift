@@ -1,4 +1,5 @@
 import Autodidact
+import Composition
 import Foundation
 import Learning
 import RunStore

@@ -77,8 +77,10 @@ package struct DocumentRows {
         let options = DocumentTable.Options(named: prompt, namesAll: true)
         let table: DocumentTable?
         if FileManager.default.fileExists(atPath: path + "/") {
-            table = try DocumentTable(folder: path)
-            if table == nil { throw BadInput("the folder '\(path)' has no images, and no folders of texts; name a file of rows") }
+            table = try DocumentTable(folder: path, namesFiles: true)
+            if table == nil {
+                throw BadInput("the folder '\(path)' has no images, no folders of texts, and fewer than ten documents; name a file of rows")
+            }
         } else if columns.images != nil, ImageTables.showsImages(at: path, fields: RowFields()),
             let embedded = try EmbeddedImages(path: path)
         {

@@ -260,7 +260,10 @@ package struct PreparedJob: Sendable {
         let shown = job.header.isPromptedByHarness ? [] : job.rows
         for row in shown {
             guard let fault = try check.fault(of: row.prompt.hasImages ? row.asked : row.conversation) else { continue }
-            throw BadInput("\(files.place(of: row)): " + fault.replacing("--conversation,", with: "--set conversation=NAME,"))
+            let reason: String = fault.replacing("--conversation,", with: "--set conversation=NAME,")
+            let hasImageColumn: Bool = row.prompt.hasImages && job.header.columns.images?.isEmpty == false
+            let remedy: String = hasImageColumn ? "; to leave the images out, name only columns of text with --prompt-field" : ""
+            throw BadInput("\(files.place(of: row)): \(reason)\(remedy)")
         }
         let header = job.header
         let limit = try maximumTokens ?? max(tokenLimit(for: policy), leavesRoom ? room(for: policy) : 1)

@@ -89,6 +89,7 @@ extension ProgramHost {
             if case .noHeader = refusal.fault, request.verifier == nil { throw error }
             if error.question != nil, request.verifier == nil { throw error }
             if refusal.fault != .noRule { throw refusal }
+            guard isPlainTask(request) else { throw error }
             throw BadInput("\(error); or \(refusal.fault)")
         }
         if !reading.isTestOnly { try await prepared.unlearnReferences(host: self) }
@@ -99,6 +100,14 @@ extension ProgramHost {
         var task = try prepared.task(host: self).saved(as: prepared.job.header, path: prepared.files.rows, bytes: try prepared.job.file())
         task.prepared = prepared
         return task
+    }
+
+    /// Whether the first row has its prompt where a plain task file has it, so that naming a verifier could make the file one.
+    private func isPlainTask(_ request: TaskRequest) -> Bool {
+        guard let path = request.name, !request.isDocument else { return false }
+        // The caller is reporting the file's fault already.
+        return (try? RowFile(try OpenedTask.bytes(of: path, asTask: request.fields), named: path, fields: request.fields))?
+            .beginsWithPrompt(in: request.fields) ?? false
     }
 }
 

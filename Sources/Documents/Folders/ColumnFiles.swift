@@ -1,3 +1,4 @@
+import Autodidact
 import Texts
 
 /// Files with a value in each line: either the columns of one table, or the texts of one label each.
@@ -57,7 +58,7 @@ struct ColumnFiles {
         let count = min(lines.map(\.count).min() ?? 0, areEqual ? 2_000 : 100)
         let lengths = lines.map { $0.prefix(count).map { Double($0.text.utf8.count) } }
         let least = max(areEqual ? 0.2 : 0.4, 3 / Double(count).squareRoot())
-        return lengths.dropFirst().allSatisfy { Self.correlation(lengths[0], $0) >= min(least, 0.9) }
+        return lengths.dropFirst().allSatisfy { pearsonCorrelation(lengths[0], $0) ?? 0 >= min(least, 0.9) }
     }
 
     /// The fields of each line, without the empty ones; numbered files such as `ref0` and `ref1` give one list `references`.
@@ -74,17 +75,5 @@ struct ColumnFiles {
             if !listed.isEmpty { record.add("references", DocumentValue(list: listed.map { DocumentValue($0) }), prefix: "other") }
             return record.fields
         }
-    }
-
-    /// Pearson's correlation; 0 if either series is constant.
-    private static func correlation(_ first: [Double], _ second: [Double]) -> Double {
-        func centered(_ values: [Double]) -> [Double] {
-            let mean = values.reduce(0, +) / Double(values.count)
-            return values.map { $0 - mean }
-        }
-        func product(_ left: [Double], _ right: [Double]) -> Double { zip(left, right).reduce(0) { $0 + $1.0 * $1.1 } }
-        let (left, right) = (centered(first), centered(second))
-        let scale = (product(left, left) * product(right, right)).squareRoot()
-        return scale > 0 ? product(left, right) / scale : 0
     }
 }

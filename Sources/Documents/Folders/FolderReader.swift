@@ -7,17 +7,22 @@ extension DocumentTable {
     package static func files(in folder: String) throws(TaskFileError) -> [String] { try FolderFile.all(in: folder).map(\.path) }
 
     /// Converts a folder; nil if its files form no table.
-    package init?(folder: String) throws(TaskFileError) {
+    ///
+    /// - Parameter namesFiles: Whether each row of texts gets the column `file` with its place in the folder.
+    package init?(folder: String, namesFiles: Bool = false) throws(TaskFileError) {
         let images = try ImageFolderReader(folder)
         let reader = images == nil ? try FolderReader(folder) : nil
-        guard let records = images?.records ?? reader?.records else { return nil }
+        guard var records = images?.records ?? reader?.records else { return nil }
+        for index in records.indices where namesFiles && images == nil {
+            records[index].add("file", DocumentValue(records[index].path), prefix: "source")
+        }
         do { try self.init(records, named: folder, notes: images?.notes ?? reader?.notes ?? [], guess: reader?.guess) } catch {
             throw TaskFileError(file: folder, fault: error.fault)
         }
     }
 }
 
-/// The records of a folder: a chatbot's export, a folder for each label, a file for each label, parallel files or folders, or many documents.
+/// The records of a folder: a chatbot's export, a folder or a file for each label, parallel files or folders, or many documents.
 struct FolderReader {
     private(set) var records: [Record] = []
     /// Remarks for the user.
@@ -40,6 +45,7 @@ struct FolderReader {
     ]
     /// The fewest documents that are parts of one table; fewer are more likely its splits or versions.
     private static let fewestDocuments = 10
+    private static let mostRemarks = 3
     /// The names of folders whose texts have no label, as in IMDB.
     static let unlabelled: Set = ["unsup", "unlabeled", "unlabelled"]
 
@@ -138,18 +144,29 @@ struct FolderReader {
     private mutating func readDocuments(_ files: [FolderFile]) throws(TaskFileError) {
         let documents = files.filter { ["json", "xml", "yaml", "yml"].contains($0.suffix) }
         guard documents.count >= Self.fewestDocuments, 10 * documents.count >= 9 * files.count else { return }
-        for file in documents {
+        let hasFolders = Set(documents.map { $0.parts.dropLast() }).count > 1
+        let hasSplits = documents.allSatisfy { FieldName.split(in: $0.name) != nil }
+        var remarks: [String] = []
+        for var file in documents {
+            if hasSplits { file.split = file.split ?? FieldName.split(in: file.name) }
             let text = try text(of: file)
-            let found = try file.reading { () throws(RowFileFault) in
-                let json = file.suffix == "json" ? text : try (file.suffix == "xml" ? XMLText.json(of: text) : YAMLText.json(of: text))[...]
-                let document = try JSONDocument(whole: json)
-                var finder = RecordFinder(document)
-                return try RecordShaper(try finder.all(), in: document).records
+            let found = try file.reading { [suffix = file.suffix] () throws(RowFileFault) in
+                let json = suffix == "json" ? text : try (suffix == "xml" ? XMLText.json(of: text) : YAMLText.json(of: text))[...]
+                return try DocumentReader.records(in: try JSONDocument(whole: json))
             }
-            if found.isEmpty { used.remove(file.name) }
-            for record in found { add(record.fields, from: file, line: record.line) }
+            if found.records.isEmpty { used.remove(file.name) }
+            remarks += found.notes.map { "\(file.name.shown): \($0)" }
+            for var record in found.records {
+                let column = record.fields.contains { FieldName.isAnswer($0.name) } ? "folder" : "label"
+                if hasFolders { record.add(column, DocumentValue(file.parts.dropLast().joined(separator: "/")), prefix: "source") }
+                add(record.fields, from: file, line: record.line)
+            }
         }
-        if !records.isEmpty { notes.append("the rows of all files are taken together") }
+        if records.isEmpty { return }
+        notes += ["the rows of all files are taken together"] + remarks.prefix(Self.mostRemarks)
+        if remarks.count > Self.mostRemarks {
+            notes.append("\(counted(remarks.count - Self.mostRemarks, "further note")) on files not shown")
+        }
     }
 
     // MARK: - A text in each file

@@ -1,13 +1,16 @@
 import RowFiles
 import Texts
 
-/// Rows that are written in Python, as in spaCy's `TRAIN_DATA = [("…", {"entities": …})]`. They are parsed and never run.
+/// Rows that are written in Python, as in spaCy's `TRAIN_DATA = [("…", {"entities": …})]`, and are parsed without being run.
 struct PythonText {
     private let literal: ArraySlice<UInt8>
 
     /// Nil unless the text assigns a list or a dictionary to a name, or is a list of tuples.
     init?(_ text: ArraySlice<UInt8>) {
-        let content = text.drop(while: \.isSpace)
+        var content = text.drop(while: \.isSpace)
+        while ["#", "import ", "from "].contains(where: { content.starts(with: $0.utf8) }) {
+            content = content.drop { $0 != UInt8(ascii: "\n") }.drop(while: \.isSpace)
+        }
         let start = String(decoding: content.prefix(200), as: UTF8.self)
         guard let before = start.prefixMatch(of: /[A-Za-z_][A-Za-z0-9_]* *= *(?=[\[{]\s*[\[{("'])|(?=\[\s*\(\s*["'])/) else { return nil }
         literal = content.dropFirst(before.output.utf8.count)

@@ -12,7 +12,9 @@ struct TaggedLines {
     /// Infers the layout from a sample of the lines; nil if they have another.
     init?(_ lines: [TextLine]) {
         let layouts = Self.separators.map(Self.init(separator:))
-        guard lines.count >= Self.fewestLines, let layout = layouts.first(where: { $0.fits(lines.sample) }) else { return nil }
+        guard lines.count >= Self.fewestLines else { return nil }
+        // A first line without tags is the header of a table.
+        guard let layout = layouts.first(where: { $0.parts(of: lines[0].text) != nil && $0.fits(lines.sample) }) else { return nil }
         self = layout
     }
 

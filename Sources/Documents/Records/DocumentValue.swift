@@ -105,9 +105,6 @@ extension Array {
     /// The most elements by which a layout is recognised.
     static var sampleSize: Int { 200 }
 
-    /// Evenly spaced elements, since files are often ordered.
-    var sample: [Element] {
-        let size = Swift.min(count, Self.sampleSize)
-        return (0..<size).map { self[$0 * count / size] }
-    }
+    /// The elements by which a layout is recognised.
+    var sample: [Element] { evenlySpaced(atMost: Self.sampleSize) }
 }

@@ -334,7 +334,7 @@ extension ImprovementResult {
             rows.map { row in
                 tag("div", class: "example") {
                     tag("p", class: "kicker") { Markup(text: row.place) }
-                    tag("pre") { Markup(text: excerpt(of: row.prompt)) }
+                    tag("pre") { Markup(text: excerpt(of: row.prompt.replacingImages { "[image \($0)]" })) }
                     tag("div", class: "answers") {
                         answer("given", row.given)
                         answer(other, row.answered)

@@ -50,6 +50,8 @@ package struct RowImages: Sendable {
     package private(set) var columns: [String] = []
     /// The columns that name images, of which none was found, each with its first name.
     private(set) var unfound: [(column: String, cell: ImageCell)] = []
+    /// The columns with paths of images that are left out, since the rows are a job of text without them.
+    private(set) var unasked: [String] = []
     private let choice: Choice
     private let paths: ImagePaths
     private let isInMemory: Bool
@@ -64,7 +66,12 @@ package struct RowImages: Sendable {
         (self.choice, paths, isInMemory) = (choice, ImagePaths(of: file), file == nil)
         let sample = rows.evenlySpaced(atMost: Self.mostExamined)
         let known = Set(choice.known.map(JobColumns.key))
-        for name in Set(sample.flatMap(\.keys)).sorted() where choice.admits(name) {
+        let names = Set(sample.flatMap(\.keys))
+        // Programs for earlier releases rely on such rows being learned from their text alone.
+        let isJobOfText =
+            choice.prompt == nil && known.isEmpty && names.map(JobColumns.key).contains(where: JobColumns.promptNames.contains)
+            && (!choice.answers.isEmpty || names.map(JobColumns.key).contains(where: JobColumns.answerNames.contains))
+        for name in names.sorted() where choice.admits(name) {
             if known.contains(JobColumns.key(name)) {
                 columns.append(name)
                 continue
@@ -76,7 +83,13 @@ package struct RowImages: Sendable {
             let exists = images.joined().contains { image in
                 if case .path(let path) = image { paths.file(named: path) != nil } else { image.name == nil }
             }
-            if exists { columns.append(name) } else { unfound.append((name, first)) }
+            if !exists {
+                unfound.append((name, first))
+            } else if isJobOfText && first.name != nil && !JobColumns.promptNames.contains(JobColumns.key(name)) {
+                unasked.append(name)
+            } else {
+                columns.append(name)
+            }
         }
     }
 

@@ -26,6 +26,7 @@ struct AnswerSurvey {
     static let mostLabels = 1_000
     /// The median number of words from which answers can only be free text.
     private static let wordsOfProse = 16
+    private static let wordsOfProblem = 10
     private static let setNames = ["labels", "tags", "categories", "classes", "intents", "topics", "genres", "emotions"]
     private static let textNames = ["summary", "translation", "reply", "paraphrase", "caption", "headline", "references"]
     private static let unlabelledMarks = ["na", "n/a", "<na>", "nan", "null", "-1", "?", "unlabeled", "unlabelled"]
@@ -83,6 +84,8 @@ struct AnswerSurvey {
         switch kind {
         case .labels where areVectors, .shortAnswers where areVectors, .objects where areVectors:
             return "an answer is right only as a whole; if it has 0 or 1 for each label, add --kind label-sets"
+        case .exact where areUnreadAmounts, .shortAnswers where areUnreadAmounts:
+            return "an amount is right only as it is written; if a close one is good too, add --kind scores"
         case .exact where areBracketed, .text where areBracketed:
             return "the answers are in brackets but are not JSON, so they are learned as text; for lists or objects, write valid JSON"
         case .labelSets where areVectors:
@@ -141,7 +144,6 @@ struct AnswerSurvey {
         {
             return .math
         }
-        if isText && reordersPrompts { return .exact }
         if isText || callsToolsEarlier { return .text }
         // The verifier of short answers ignores most signs.
         return share(AnswerNotation.isSymbolic) > 0.1 && !quotesPassages ? .exact : .shortAnswers
@@ -347,8 +349,11 @@ struct AnswerSurvey {
             let parts = question(of: answer).split { !$0.isNumber && $0 != "." && $0 != "," }
             return parts.contains { number(in: String($0.reversed().drop { !$0.isNumber }.reversed())).flatMap { Double($0) } == value }
         }
-        return stated < 0.5 && !areWordProblems
+        return stated < 0.5 && !areComputed(fromWords: columns.prompt.count > 1 ? Self.wordsOfProblem : 1)
     }
+
+    /// Whether the answers are amounts with units, such as `12.50 EUR`.
+    private var areUnreadAmounts: Bool { name.isAmount && share { $0.contains(where: \.isNumber) } >= 0.9 }
 
     private var promptsHaveNumbers: Bool { shareOfRows { question(of: $0).contains(where: \.isNumber) } > 0.5 }
 
@@ -386,12 +391,15 @@ struct AnswerSurvey {
     }
 
     /// Whether most prompts are sentences whose numbers give the answer by arithmetic.
-    private var areWordProblems: Bool {
+    private var areWordProblems: Bool { areComputed(fromWords: Self.wordsOfProblem) }
+
+    /// Whether most prompts have at least so many words, and numbers that give the answer by arithmetic.
+    private func areComputed(fromWords fewest: Int) -> Bool {
         let search = ExpressionSearch(like: [])
         let first = sample.prefix(20)
         let solved = first.count { answer in
             let prompt = question(of: answer)
-            guard Self.words(in: prompt) >= 10, let result = number(in: answer.text) else { return false }
+            guard Self.words(in: prompt) >= fewest, let result = number(in: answer.text) else { return false }
             return !search.expressions(of: writtenNumbers(in: prompt), withValue: result, most: 2, beforeEachSet: {}).isEmpty
         }
         return 2 * solved > first.count
@@ -418,15 +426,6 @@ struct AnswerSurvey {
             return scalars.filter { $0.properties.generalCategory != .nonspacingMark && (Character($0).isLetter || Character($0).isNumber) }
         }
         return shareOfRows { letters($0.text).prefix(200) == letters(question(of: $0)).prefix(200) } > 0.8
-    }
-
-    /// Whether the answers are the last words of their prompts in another order, which the overlap of texts would hardly notice.
-    private var reordersPrompts: Bool {
-        shareOfRows { answer in
-            let words = answer.text.split(separator: " ")
-            let given = Array(question(of: answer).split(separator: " ").suffix(words.count))
-            return given != words && given.sorted() == words.sorted()
-        } > 0.8
     }
 
     private var isFreeText: Bool {

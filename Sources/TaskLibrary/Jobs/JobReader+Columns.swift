@@ -3,10 +3,13 @@ import Texts
 
 // Columns that many rows of a file lack, or all rows of its test file.
 extension JobReader {
-    /// Refuses a file in which over a tenth of the rows have an answer but lack the prompt, since that may be in another column.
+    /// Refuses a file in which over a tenth of the rows have an answer but lack the prompt, and have a text in a column that is not read.
     func checkPrompts(lackedBy empty: [Int], in parsed: ParsedFile) throws(JobError) {
         let (columns, file, lacking) = (job.header.columns, parsed.file, Set(empty))
-        let answered = parsed.rows.filter { lacking.contains($0.source.number) && columns.readableAnswer(in: $0.fields) != nil }
+        let answered = parsed.rows.filter { source, fields in
+            lacking.contains(source.number) && columns.readableAnswer(in: fields) != nil
+                && (columns.unread ?? []).contains { AnswerSurvey.words(in: fields[$0]?.anything ?? "") >= 5 }
+        }
         let count = file.count(withRepetitionsOf: answered.map(\.source.number))
         let all = file.count(withRepetitionsOf: parsed.rows.map(\.source.number))
         guard let first = answered.first?.source.number, 10 * count > all, !options.isTestOnly else { return }

@@ -5,11 +5,12 @@ extension JobReader {
     /// The fewest prompts of which a tenth is likely to be enough for the gate.
     private static let fewestPreferences = 160
 
-    /// Whether a row has a better and a worse response.
+    /// Whether a row has a better and a worse response; names other than `chosen` count only if no usual column holds an answer.
     static func holdsPairs(_ file: ParsedFile) -> Bool {
-        let columns = Set(file.rows.flatMap(\.fields.members.keys)).map(JobColumns.key)
-        return PreferenceRow.pairNames.contains { names in
-            columns.contains(names.chosen) && file.rows.contains { $0.fields[names.chosen] != nil && $0.fields[names.rejected] != nil }
+        let table = ColumnTable(rows: file.rows.map(\.fields))
+        let possible = JobColumns.answerNames.contains { table.has($0) && !["category", "topic"].contains($0) } ? 1 : .max
+        return PreferenceRow.pairNames.prefix(possible).contains { names in
+            table.has(names.chosen) && table.rows.contains { $0[names.chosen] != nil && $0[names.rejected] != nil }
         }
     }
 

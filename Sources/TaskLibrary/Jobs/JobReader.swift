@@ -116,7 +116,7 @@ package struct JobReader {
         let table = ColumnTable(rows: all, written: main.columns)
         let remarks = try job.header.recognise(table, of: main.file, fields: fields, kind: kind, hasDatabase: hasDatabase, options: options)
         notes += remarks.onColumns
-        try checkUnfoundImages(of: main)
+        try checkUnfoundImages(of: main, isPromptNamed: fields.prompt != nil)
         var doubt = remarks.onKind
         if options.verifier == nil, main.log != nil || options.taught != nil {
             let columns = job.header.columns
@@ -152,6 +152,8 @@ package struct JobReader {
         try refuseWordsForCalls(rows, in: main.file)
         reader.census = usable.census
         if !options.isTestOnly { notes += AnswerChanges(rows, sources: sources, header: job.header, file: main.file).notes }
+        let declaring: File = (file.name, options.parquetFooter ?? file.bytes)
+        if job.header.kind == .labels && options.verifier == nil { removeUndeclaredLabel(from: &rows, of: declaring) }
         var tested: [Job.Row]?
         for candidate in test.map({ [$0] }) ?? foundTests where tested == nil {
             let parsed = try ParsedFile(
@@ -165,6 +167,7 @@ package struct JobReader {
                 continue
             }
             try refuseWordsForCalls(own, in: parsed.file)
+            try checkLabelNames(ofTest: candidate, trainedOn: declaring)
             tested = parsed.file.repeating(own)
             testName = candidate.name
             job.header.isLog = parsed.log == nil ? nil : true
@@ -217,7 +220,7 @@ package struct JobReader {
         let place = places(in: main.file)
         if !options.areGoals && options.verifier == nil {
             trimEntities(place: place)
-            recordLabelNames(declaredIn: (file.name, options.parquetFooter ?? file.bytes))
+            try recordLabelNames(declaredIn: declaring)
             recordTagSpelling(learned: learned?.tagSpelling)
             noteExtremeScores(place: place)
         }

@@ -119,7 +119,7 @@ struct EntityAnswer {
         .entityType: ["type", "label", "entitytype", "entitygroup", "tag", "category", "class", "kind", "slot", "entity", "name"],
         .start: ["start", "begin", "startoffset", "startchar", "charstart", "startindex", "startidx", "startpos", "startposition", "from"],
         .end: ["end", "stop", "endoffset", "endchar", "charend", "endindex", "endidx", "endpos", "endposition", "to"],
-        .offsets: ["span", "offsets", "offset", "charspan", "position", "pos", "range", "indices", "location"],
+        .offsets: ["span", "offsets", "offset", "charspan"],
     ]
 
     private static func scalar(_ value: JSONNode) -> String? {

@@ -15,7 +15,7 @@ struct PreferenceRow: Sendable, Hashable {
     static let pairNames: [(chosen: String, rejected: String)] = [
         ("chosen", "rejected"), ("preferred_output", "non_preferred_output"), ("chosen_response", "rejected_response"),
         ("response_chosen", "response_rejected"), ("chosen_answer", "rejected_answer"), ("preferred_response", "rejected_response"),
-        ("preferred", "dispreferred"), ("preferred", "rejected"), ("response_j", "response_k"),
+        ("preferred", "dispreferred"),
     ]
 
     /// The row that an object's members state; `hasDecimalCommas` says how a table writes its numbers.
@@ -29,7 +29,8 @@ struct PreferenceRow: Sendable, Hashable {
         if said["prompt"] == nil, case .object(let input)? = said["input"], let messages = input["messages"] {
             (said["prompt"], said["tools"], said["input"]) = (messages, input["tools"] ?? said["tools"], nil)
         }
-        let names = Self.pairNames.first { said[$0.chosen] != nil && said[$0.rejected] != nil } ?? Self.pairNames[0]
+        let found = Self.pairNames.first { said["completion"] == nil && said[$0.chosen] != nil && said[$0.rejected] != nil }
+        let names = found ?? Self.pairNames[0]
         func value(_ field: String) throws(TaskFileFault) -> JSONNode {
             guard let value = said[field] else { throw .preference(.missing(field: field, known: members.keys.sorted())) }
             return value

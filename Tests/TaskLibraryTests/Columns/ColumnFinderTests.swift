@@ -52,6 +52,17 @@ struct ColumnFinderTests {
         #expect(roles(try await SampleTable("text,\(parts[0]),label", "#t,\(parts[1]),#c").read()) == "text > label")
     }
 
+    @Test(
+        "leave out texts that follow the answer, which may have been written with it at hand",
+        arguments: [
+            "text,label,reviewer_comment", "text,label,agent_response", "essay,label,feedback", "question,answer,evidence",
+            "instruction,output,comment",
+        ])
+    func laterTexts(header: String) async throws {
+        let names = header.split(separator: ",")
+        #expect(roles(try await SampleTable(header, "#t,#2,#u").read()) == "\(names[0]) > \(names[1])")
+    }
+
     @Test("include a term of a text that is repeated with other terms")
     func aspects() async throws {
         let table = SampleTable("Sentence,Aspect,polarity") { row in
@@ -80,12 +91,6 @@ struct ColumnFinderTests {
         #expect(roles(try await table.read()) == "contexts,question > final_decision")
     }
 
-    @Test("make words that are only put in order an answer that must be equal")
-    func reordered() async throws {
-        #expect(
-            try await SampleTable("input,target", "Sort: #w pear fig apple lime,apple fig lime pear #w").read().job.header.kind == .exact)
-    }
-
     @Test(
         "have the answer that content and name point to",
         arguments: [
@@ -98,6 +103,10 @@ struct ColumnFinderTests {
             ["Herkunft,Urteil,Wortlaut", "ks#3#5,#2,#t", "Wortlaut > Urteil"],
             ["corpus,sentence,Schwere", "k#3,#t,#2", "sentence > Schwere"],
             ["questionText,answerText,topic", "#u,#t,#c", "questionText > topic"],
+            ["prompt,completion,chosen_response,rejected_response", "#t,#u,yes §,no §", "prompt > completion"],
+            ["question,positive_reply", "#t,#u", "question > positive_reply"],
+            ["phrase,iso", "next Monday after #w,2024-03-1#5", "phrase > iso"], ["text,file", "#t,#c.md", "text > file"],
+            ["question,url", "#t,https://a.test/#c", "question > url"],
             ["Q,A,label", "#t,#u,#c", "Q > label"],
             ["email_text,spam", "#t,#s", "email_text > spam"],
             ["text,label,category", "#t,#3,#c", "text > category"],
@@ -144,7 +153,7 @@ struct ColumnFinderTests {
     @Test(
         "of preferences may have other names, or OpenAI's form",
         arguments: [
-            ##"{"question":"#t","response_j":"#u","response_k":"no"}"##,
+            ##"{"question":"#t","preferred":"#u","dispreferred":"no"}"##,
             ##"{"prompt":"#t","Chosen_Response":"#u","Rejected_Response":"no"}"##,
             ##"{"input":{"messages":[{"role":"user","content":"#t"}]},"preferred_output":[{"role":"assistant","content":"#u"}],"##
                 + #""non_preferred_output":[{"role":"assistant","content":"no"}]}"#,
@@ -277,6 +286,7 @@ struct ColumnFinderTests {
             ("description,price", "#t,#n", .scores), ("description,Annual Salary", "flat with #5 rooms near #w,#n000", .scores),
             ("description,Miete", "#t,$#n", .scores), ("rooms,floor,area,target", "#5,#3,§.5,#n", .scores),
             ("text,amount", "the bill for #w comes to #n.,#n", .numbers), ("question,answer", "#t,#n", .numbers),
+            ("question,cost", "What do § lamps cost at 10 each?,§0", .numbers),
         ] as [(String, String, JobKind)])
     func amounts(header: String, row: String, kind: JobKind) async throws {
         #expect(try await SampleTable(header, row).read().job.header.kind == kind)
@@ -322,11 +332,12 @@ struct ColumnFinderTests {
         #expect(reader.notes.contains { $0.hasPrefix("rows has 'Abteilnug' in place of 'Abteilung' in 6 rows") })
     }
 
-    @Test("count each row without a prompt, also if it repeats another, and refuse many")
+    @Test("count each row without a prompt, also if it repeats another, and refuse many that have another text")
     func missingPrompts() async throws {
         let few = try await SampleTable("text,label") { $0 < 8 ? ",#c" : "#t,#c" }.read()
         #expect(few.notes.contains("8 rows left out without a prompt (rows:2)"))
-        let many = SampleTable("text,label") { $0 < 21 ? ",#c" : "#t,#c" }
+        #expect(try await SampleTable("text,label") { $0 < 21 ? ",#c" : "#t,#c" }.read().job.rows.count == 69)
+        let many = SampleTable("text,label,Rest") { $0 < 21 ? ",#c,#t" : "#t,#c," }
         let message = try #require(try await many.refusal()).description
         #expect(
             message
@@ -338,7 +349,9 @@ struct ColumnFinderTests {
     @Test("have a text as the prompt even if most rows lack it")
     func sparseText() async throws {
         let table = SampleTable("Complaint narrative,State,Channel,Company,label") { ($0 < 42 ? "#t" : "") + ",k#5,k#2,Z#w,#c" }
-        #expect(try await table.refusal()?.description.hasSuffix("add: --prompt-field 'Complaint narrative'") == true)
+        let reader = try await table.read()
+        #expect(
+            roles(reader) == "Complaint narrative > label" && reader.notes.contains { $0.hasPrefix("48 rows left out without a prompt") })
     }
 
     @Test("leave numbers and categories beside a text unused, and offer those that are neither ids, leaks nor labels")

@@ -5,8 +5,9 @@ import Texts
 
 /// A table of 90 rows, whose cells are made from patterns.
 ///
-/// In a pattern, `§` is the row's number, `#2`, `#3` and `#5` are independent remainders of it, `#1` is `#2` plus one, `#n` is an irregular number, `#w` is a
-/// word that no other row has, `#c` is one of three labels that follows `#3`, `#s` is ham or spam, and `#t` and `#u` are sentences with few words in common.
+/// In a pattern, `§` is the row's number, `#2`, `#3` and `#5` are independent remainders of it, and `#1` is `#2` plus one. `#n` is an
+/// irregular number, `#w` a word that no other row has, `#c` one of three labels that follows `#3`, and `#s` ham or spam. `#t` and `#u`
+/// are sentences with few words in common.
 struct SampleTable {
     let lines: [String]
 

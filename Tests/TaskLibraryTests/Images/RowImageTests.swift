@@ -74,7 +74,7 @@ final class RowImageTests: Sendable {
             #"{"images": ["BASE64"], "prompt": "ASKED", "answer": "LABEL"}"#,
             #"{"image": "PATH", "conversations": [{"from": "human", "value": "<image>ASKED"}, {"from": "gpt", "value": "LABEL"}]}"#,
             #"{"messages": [{"role": "user", "content": [PART, {"type": "text", "text": "ASKED"}]}, REPLY]}"#,
-            #"{"images": ["PATH"], "messages": [{"role": "user", "content": [{"type": "image"}, {"type": "text", "text": "ASKED"}]}, REPLY]}"#,
+            #"{"images": ["PATH"], "messages": [{"role": "user", "content": [{"type":"image"}, {"type":"text", "text":"ASKED"}]}, REPLY]}"#,
             #"{"request": {"messages": [{"role": "user", "content": [PART, {"type": "text", "text": "ASKED"}]}]}, "response": REPLY}"#,
         ])
     func forms(form: String) async throws {
@@ -97,6 +97,17 @@ final class RowImageTests: Sendable {
         #expect(try captions.header.columns.answer == "text" && captions.rows[0].prompt == DrawnImage(0).id.mark)
         let pairs = try await read("pairs.csv", header: "before,after,label") { "\($0).png,\($0 + 1).png,\(Self.label($0))" }.job
         #expect(pairs.rows[0].prompt.images == [try DrawnImage(0).id, try DrawnImage(1).id])
+    }
+
+    @Test("paths of images beside a text and a label are read only if they are named")
+    func besideText() async throws {
+        try draw()
+        func reader(_ fields: RowFields) async throws -> JobReader {
+            try await read("rows.csv", header: "text,photo,label", fields: fields) { "a note on order \($0),\($0).png,\(Self.label($0))" }
+        }
+        let plain = try await reader(RowFields())
+        #expect(!plain.job.header.hasImages && plain.notes.contains { $0.hasSuffix("add: --prompt-field photo,text") })
+        #expect(try await reader(RowFields(prompt: "photo,text")).job.header.hasImages)
     }
 
     @Test("a prompt that is named without its images reads none")
@@ -156,13 +167,21 @@ final class RowImageTests: Sendable {
                 + "folder of the rows (and 1 other line with a fault)")
     }
 
-    @Test("names of images that are all missing are never learned as text", arguments: ["", "https://example.invalid/"])
+    @Test("names of images that are all missing are not taken for the prompt", arguments: ["", "https://example.invalid/"])
     func missing(start: String) async throws {
         let message = await fault { try await read("rows.csv", header: "image,label") { "\(start)\($0).jpg,\(Self.label($0))" } }
         #expect(message.hasPrefix("rows.csv:2: field 'image' cannot be used"))
         #expect(message.contains(start.isEmpty ? "no such file" : "download the image"))
         let beside = try await read("rows.csv", header: "text,image,label") { "a note on order \($0),\(start)\($0).jpg,\(Self.label($0))" }
         #expect(!beside.job.header.hasImages && beside.notes.contains { $0.contains("does not see the images") })
+    }
+
+    @Test("names of missing images are learned as text if the user names their column")
+    func namedAsText() async throws {
+        let reader = try await read("rows.csv", header: "name,label", fields: RowFields(prompt: "name", answer: "label")) {
+            "scan \($0).jpg,\(Self.label($0))"
+        }
+        #expect(!reader.job.header.hasImages && reader.notes.contains { $0.contains("does not see the images") })
     }
 
     @Test("a file that has changed since its row was read is reported")
@@ -193,7 +212,8 @@ final class RowImageTests: Sendable {
     func questions() async throws {
         try draw()
         let job = try await read(count: 3 * Self.count) {
-            #"{"image": "\#($0 / 3).png", "question": "Which animal is \#(["left", "right", "above"][$0 % 3])?", "answer": "\#(Self.label($0))"}"#
+            let side = ["left", "right", "above"][$0 % 3]
+            return #"{"image": "\#($0 / 3).png", "question": "Which animal is \#(side)?", "answer": "\#(Self.label($0))"}"#
         }.job
         let splits = Dictionary(grouping: job.rows, by: \.prompt.images).values.map { $0.map(\.split) }
         #expect(Set(splits) == Set(Split.allCases.map { [$0, $0, $0] }))

@@ -66,6 +66,31 @@ struct DeclaredLabelsTests {
         #expect(renamed.notes.contains { $0.contains("calls label 0 'returns', but the model has learned it as 'billing'") })
     }
 
+    @Test("a later file or a test file that numbers the labels differently is refused")
+    func renumbered() async throws {
+        let moved = try labels(replacing: "delivery", with: "________").replacing(Array("=account".utf8), with: Array("delivery".utf8))
+        var options = JobReader.Options()
+        options.learned = try await read(try labels()).job.header
+        let later = await #expect(throws: JobError.self) { try await read(moved, options: options) }
+        #expect(later?.description.hasPrefix("rows: label 'delivery' has the number 2, but 1 in the model") == true)
+        let tested = await #expect(throws: JobError.self) {
+            try await JobReader(
+                (name: "rows", bytes: try labels()), test: (name: "test", bytes: moved), foundTests: [], fields: RowFields(), kind: nil,
+                hasDatabase: false, verifier: { _ in LabelVerifier() })
+        }
+        #expect(tested?.description.hasPrefix("test: label 'delivery' has the number 2, but 1 in rows") == true)
+    }
+
+    @Test("-1 is no label of a file that declares its labels")
+    func undeclared() async throws {
+        var reader = try await read(try labels())
+        var rows = ["-1", "1"].map { Job.Row(line: 1, prompt: "p", reference: $0, response: $0) }
+        reader.removeUndeclaredLabel(from: &rows, of: (name: "plain", bytes: Array("text,label".utf8)))
+        #expect(rows.map(\.reference) == ["-1", "1"])
+        reader.removeUndeclaredLabel(from: &rows, of: (name: "rows", bytes: try labels()))
+        #expect(rows.map(\.reference) == [nil, "1"] && rows[0].response == nil)
+    }
+
     @Test("the names of tags decide which tokens form an entity")
     func tags() async throws {
         let reader = try await read(try TableFixture.bytes("named-tags.parquet"))

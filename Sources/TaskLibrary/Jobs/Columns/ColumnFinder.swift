@@ -211,6 +211,7 @@ struct ColumnFinder {
             try refuseColumnsOfLabels()
             if let computed = computedColumn(among: pool.map(\.column)) { return setAnswer([computed]) }
             if ranking.lacksEvidence, ranking.clearWinner == nil, findAnswerWithoutColumn() { return }
+            if ranking.clearWinner == nil, let code = codeBesideText { return setAnswer([code]) }
         }
         let chosen = try winner(of: ranking)
         guard chosen.count == 1, let name = found.first(where: { $0 == JobColumns.key(chosen[0]) }) else { return setAnswer(chosen) }
@@ -218,6 +219,14 @@ struct ColumnFinder {
         if !isStated || rows.contains(where: { known.readableAnswer(in: $0).map { JobColumns.key($0.field) != name } ?? false }) {
             columns.answer = name
         }
+    }
+
+    /// The second of two columns, if it has a date, a link or a name for each short text; beside documents, these describe the row.
+    private var codeBesideText: String? {
+        let all = profiles.columns
+        guard all.count == 2, table.written.count <= table.names.count, all[0].isWorded, all[0].length <= 300 else { return nil }
+        let isCode = [.date, .identifier].contains(all[1].content) || all[1].describesRow && [.category, .phrase].contains(all[1].content)
+        return isCode && !all[1].isNumeric ? all[1].column : nil
     }
 
     /// The usual names of answers, without those that only describe a row beside another.
@@ -275,6 +284,7 @@ struct ColumnFinder {
         let texts = profiles.columns.filter { !$0.isNumeric && !$0.name.isIdentifier && $0.length >= 10 }
         guard let query = texts.first(where: { ["anchor", "query", "question"].contains($0.name.words.last) }) else { return }
         let matching = texts.first { text in text.name.words.contains { ["positive", "pos"].contains($0) } && text.content != .category }
+            .flatMap { $0.name.isResponse ? nil : $0 }
         let isUnanswered = ranking.candidates.allSatisfy { $0.nameEvidence <= 0 && ($0.profile.name.isPassage || $0.evidence <= 1) }
         let passage = isUnanswered ? texts.first(where: { $0.name.isPassage && $0.length > query.length }) : nil
         guard let match = matching ?? passage else { return }

@@ -214,11 +214,6 @@ extension JobFields {
     func cell(_ column: String) -> JSONNode? { members[column] == nil ? nil : self[column] }
 }
 
-extension Array {
-    /// At most so many elements from all parts of the array, because files are often ordered.
-    func evenlySpaced(atMost size: Int) -> [Element] { count <= size ? self : (0..<size).map { self[$0 * count / size] } }
-}
-
 extension Collection {
     /// The share of the elements that pass a test; 0 if there are none.
     func share(_ test: (Element) -> Bool) -> Double { Double(count(where: test)) / Double(Swift.max(1, count)) }

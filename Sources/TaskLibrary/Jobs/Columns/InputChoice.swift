@@ -35,12 +35,13 @@ struct InputChoice {
         let mayHoldReplies = !judgesResponses && unnamed.contains { mayReply($0, to: main) }
         let joinsUnnamed = !mayHoldReplies && (answer.map { !$0.isWorded } ?? (known.answer != nil))
         let isOpen = joinsUnnamed && unnamed.count <= Self.mostUnnamed && (main.name.isHeading || !Self.isUsual(main) || !main.isText)
-        let added = others.filter { other in belongs(other, beside: main) || isOpen && unnamed.contains { $0.column == other.column } }
+        let joining = unnamed.filter { isOpen && !followsAnswer($0, beside: main) }
+        let added = others.filter { other in belongs(other, beside: main) || joining.contains { $0.column == other.column } }
         if !added.isEmpty { chosen = ordered(chosen + added) }
         let names: [String] = chosen.map(Self.storedName)
         // A label may judge a response, or only the question.
         let responses = others.filter { other in joinsUnnamed && other.name.isResponse && !added.contains { $0.column == other.column } }
-        return (names, remarks(onUnread: responses + (isOpen ? [] : unnamed), beside: names))
+        return (names, remarks(onUnread: responses + unnamed.filter { !names.contains(Self.storedName(of: $0)) }, beside: names))
     }
 
     /// The remarks on a text that a shape leaves out, and whose role is unknown.
@@ -166,6 +167,9 @@ struct InputChoice {
     private func belongs(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
         let name = other.name
         if name.isSibling(of: main.name) || answer.map(other.frames) == true { return true }
+        // Only a claim or the like, which says little alone, is followed by its passage.
+        let isEvidence = name.isPassage && !Self.isUsual(main) && !profiles.table.hasShape
+        if other.isText && !name.isHeading && !isEvidence && followsAnswer(other, beside: main) { return false }
         if !other.isText && other.content != .identifier && profiles.pointsInto(main, other) { return true }
         if other.content == .category { return name.isRequest }
         if other.listsTexts { return true }
@@ -185,6 +189,13 @@ struct InputChoice {
     /// Whether a text follows a question, as the answer in a list of frequent questions does.
     private func mayReply(_ other: ColumnProfile, to main: ColumnProfile) -> Bool {
         main.holdsQuestions && other.isText && !other.holdsQuestions && precedes(main, other)
+    }
+
+    /// Whether a column comes after both the main text and the answer, as remarks on the answer do.
+    private func followsAnswer(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
+        let stated = profiles.table.rows.prefix(20).lazy.compactMap { known.readableAnswer(in: $0) }.first
+        guard let answer = answer ?? stated.flatMap({ profiles[$0.field] }) else { return false }
+        return answer.column != main.column && precedes(main, answer) && precedes(answer, other)
     }
 
     private func precedes(_ first: ColumnProfile, _ second: ColumnProfile) -> Bool {
