@@ -254,7 +254,7 @@ struct ColumnFinderTests {
         let error = try #require(try await table.refusal())
         let choices = try #require(error.question).choices
         #expect(choices.map(\.field).joined(separator: ";").hasPrefix(file[2]))
-        #expect(Set(choices.map(\.field)).isDisjoint(with: ["Ticket ID", "Opened"]))
+        #expect(Set(choices.map(\.field)).isDisjoint(with: ["Ticket ID", "Customer Name", "Opened"]))
         #expect(error.description.hasSuffix("such as: --answer-field \(choices[0].field.shellWord)"))
         #expect(try await table.read(answer: choices[0].field).job.rows.count == 90)
     }

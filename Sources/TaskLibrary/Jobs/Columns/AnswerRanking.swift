@@ -53,7 +53,7 @@ struct AnswerRanking {
             if group.isWhole { all.removeAll { group.candidate.contains($0.profile) } }
             all.append(group.candidate)
         }
-        if all.contains(where: { !$0.isInput && $0.evidence >= Self.closed }) { all.removeAll(where: \.isInput) }
+        if all.contains(where: { !$0.isInput && $0.evidence >= Self.closed }) { all.removeAll { $0.isInput || $0.nameEvidence < 0 } }
         if all.contains(where: { $0.profile.content != .constant && ($0.nameEvidence >= Self.usual || $0.profile.content == .spans) }) {
             all.removeAll { $0.profile.content == .constant && $0.columns.count == 1 }
         }
