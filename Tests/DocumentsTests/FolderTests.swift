@@ -69,7 +69,10 @@ struct FolderTests {
     func documents() throws {
         let pair = "<pair><question>Where is room #?</question><answer>up</answer></pair>"
         let files = (10..<22).map {
-            ("\($0).xml", "<all>" + String(repeating: pair.replacing("#", with: "\($0)"), count: $0 % 2 + 1) + "</all>")
+            (
+                "\($0).xml",
+                "<all>" + pair.replacing("#", with: "\($0)") + ($0 % 2 == 0 ? "" : pair.replacing("#", with: "1\($0)")) + "</all>"
+            )
         }
         let rows = try table(Dictionary(uniqueKeysWithValues: files))?.rows
         #expect(rows?.count == 18 && rows?.first == "answer=up question=Where is room 10?")

@@ -32,6 +32,7 @@ struct FileAdviceTests {
         ("question,equation,answer", { "add \($0) and 2,\($0) + 2,\($0 + 2)" }),
         ("question,answer", { "A shop has \($0) lamps and gets 2 more. How many are there now?,\($0 + 2)" }),
         ("question,answer", { "the price of \(letters($0)),$\(100 + $0)" }),
+        ("text,price", { "a lamp of \(letters($0)),\(100 + $0).50 EUR" }),
         ("input,output", { "cafe \(letters($0)),Café \(letters($0))" }),
         ("text,summary", { "m\($0),the bus \(letters($0)) is late again today" }),
         ("question,answer", { "m\($0),old town \(letters($0))" }),

@@ -264,8 +264,8 @@ struct JobRecognitionTests {
         arguments: [
             (["text,label"] + (0..<20).map { "m\($0),k\($0 % 2)" }, ["20 different rows", "at least 40"]),
             (
-                ["text,label,category"] + (0..<80).map { "m\($0),k\($0 % 2),c\($0 % 3)" },
-                ["'label' (k0, k1) or 'category'", "--answer-field"]
+                ["text,intent,category"] + (0..<80).map { "m\($0),k\($0 % 2),c\($0 % 3)" },
+                ["'category' (c0, c1, c2) or 'intent' (k0, k1)", "--answer-field"]
             ),
             (["text,label"] + (0..<80).map { "m\($0)," }, ["no row has an answer"]),
             (["text,label"] + (0..<80).map { "m\($0),same" }, ["every answer is 'same'"]),

@@ -29,8 +29,9 @@ struct ColumnFinderTests {
             ["code,input,output", "#t,[#n],#n", "code,input > output"],
             ["p,a1,a2,asks-for,better", "#t,#u,call us about #w soon,k#5,#1", "p,a1,a2,asks-for > better"],
             ["sentence,token,label", "#t,#w,#3", "sentence,token > label"],
-            ["", ##"{"question":"#t","answers":{"a":"#w","b":"no"},"correct_answers":"k#2"}"##, "answers,question > correct_answers"],
+            ["", ##"{"question":"#t","answers":{"a":"#w","b":"no"},"correct_answers":"k#2"}"##, "question,answers > correct_answers"],
             ["", ##"{"title":"Note §","source":["#t","#u"],"target":["we need light in #w now"]}"##, "title,source > target"],
+            ["qtext,label,atext", "who has seen the lamp in room number #5 today?,#2,#t", "qtext,atext > label"],
             ["Article,Question,Answer", "#t,Which room is it?,#w", "Article,Question > Answer"],
         ] as [[String]])
     func texts(file: [String]) async throws {
@@ -286,7 +287,7 @@ struct ColumnFinderTests {
             ("description,price", "#t,#n", .scores), ("description,Annual Salary", "flat with #5 rooms near #w,#n000", .scores),
             ("description,Miete", "#t,$#n", .scores), ("rooms,floor,area,target", "#5,#3,§.5,#n", .scores),
             ("text,amount", "the bill for #w comes to #n.,#n", .numbers), ("question,answer", "#t,#n", .numbers),
-            ("question,cost", "What do § lamps cost at 10 each?,§0", .numbers),
+            ("question,cost", "What do 1§ lamps cost at 10 each?,1§0", .numbers),
         ] as [(String, String, JobKind)])
     func amounts(header: String, row: String, kind: JobKind) async throws {
         #expect(try await SampleTable(header, row).read().job.header.kind == kind)

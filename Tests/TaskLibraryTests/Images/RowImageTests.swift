@@ -70,7 +70,7 @@ final class RowImageTests: Sendable {
         "every form of one image with one question gives the same prompt",
         arguments: [
             #"{"image": "PATH", "question": "ASKED", "answer": "LABEL"}"#, #"{"photo": "URL", "text": "ASKED", "label": "LABEL"}"#,
-            #"{"image": {"bytes": null, "path": "PATH"}, "sentence": "ASKED", "label": "LABEL"}"#,
+            #"{"image": {"bytes": null, "path": "PATH"}, "statement": "ASKED", "label": "LABEL"}"#,
             #"{"images": ["BASE64"], "prompt": "ASKED", "answer": "LABEL"}"#,
             #"{"image": "PATH", "conversations": [{"from": "human", "value": "<image>ASKED"}, {"from": "gpt", "value": "LABEL"}]}"#,
             #"{"messages": [{"role": "user", "content": [PART, {"type": "text", "text": "ASKED"}]}, REPLY]}"#,

@@ -224,7 +224,10 @@ struct ColumnFinder {
     /// The second of two columns, if it has a date, a link or a name for each short text; beside documents, these describe the row.
     private var codeBesideText: String? {
         let all = profiles.columns
-        guard all.count == 2, table.written.count <= table.names.count, all[0].isWorded, all[0].length <= 300 else { return nil }
+        let filled = table.names.count { !["id", "idx", "index"].contains(JobColumns.key($0)) }
+        guard all.count == 2, filled == 2, table.written.count <= table.names.count, all[0].isWorded, all[0].length <= 300 else {
+            return nil
+        }
         let isCode = [.date, .identifier].contains(all[1].content) || all[1].describesRow && [.category, .phrase].contains(all[1].content)
         return isCode && !all[1].isNumeric ? all[1].column : nil
     }

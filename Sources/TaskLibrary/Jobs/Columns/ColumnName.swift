@@ -87,7 +87,7 @@ struct ColumnName {
 
     /// Whether it names a fact about a row, or a model's prediction, and so neither an input nor an answer.
     var describesRow: Bool {
-        if isPrediction || has(["annotator"]) || words.first == "user" && head == "description" { return true }
+        if isPrediction || has(["annotator", "nbr"]) || words.first == "user" && head == "description" { return true }
         return isIdentifier || isTime || Self.originWords.contains(head) && !namesClass
     }
 

@@ -35,7 +35,7 @@ struct InputChoice {
         let mayHoldReplies = !judgesResponses && unnamed.contains { mayReply($0, to: main) }
         let joinsUnnamed = !mayHoldReplies && (answer.map { !$0.isWorded } ?? (known.answer != nil))
         let isOpen = joinsUnnamed && unnamed.count <= Self.mostUnnamed && (main.name.isHeading || !Self.isUsual(main) || !main.isText)
-        let joining = unnamed.filter { isOpen && !followsAnswer($0, beside: main) }
+        let joining = unnamed.filter { isOpen && !mayRemark($0, beside: main) }
         let added = others.filter { other in belongs(other, beside: main) || joining.contains { $0.column == other.column } }
         if !added.isEmpty { chosen = ordered(chosen + added) }
         let names: [String] = chosen.map(Self.storedName)
@@ -167,9 +167,7 @@ struct InputChoice {
     private func belongs(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
         let name = other.name
         if name.isSibling(of: main.name) || answer.map(other.frames) == true { return true }
-        // Only a claim or the like, which says little alone, is followed by its passage.
-        let isEvidence = name.isPassage && !Self.isUsual(main) && !profiles.table.hasShape
-        if other.isText && !name.isHeading && !isEvidence && followsAnswer(other, beside: main) { return false }
+        if other.isText && mayRemark(other, beside: main) { return false }
         if !other.isText && other.content != .identifier && profiles.pointsInto(main, other) { return true }
         if other.content == .category { return name.isRequest }
         if other.listsTexts { return true }
@@ -191,8 +189,11 @@ struct InputChoice {
         main.holdsQuestions && other.isText && !other.holdsQuestions && precedes(main, other)
     }
 
-    /// Whether a column comes after both the main text and the answer, as remarks on the answer do.
-    private func followsAnswer(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
+    /// Whether a column may be a remark on the answer, since it comes after both the main text and the answer.
+    private func mayRemark(_ other: ColumnProfile, beside main: ColumnProfile) -> Bool {
+        // A claim may be followed by its passage, and a repeated query by the texts that it is paired with.
+        let completes = other.name.isPassage || 2 * main.counts.count <= other.counts.count
+        if other.name.isHeading || completes && !Self.isUsual(main) && !profiles.table.hasShape { return false }
         let stated = profiles.table.rows.prefix(20).lazy.compactMap { known.readableAnswer(in: $0) }.first
         guard let answer = answer ?? stated.flatMap({ profiles[$0.field] }) else { return false }
         return answer.column != main.column && precedes(main, answer) && precedes(answer, other)
