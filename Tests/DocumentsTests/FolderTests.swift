@@ -67,12 +67,10 @@ struct FolderTests {
 
     @Test("many documents give their rows together, whether each has one or several")
     func documents() throws {
-        let pair = "<pair><question>Where is room #?</question><answer>up</answer></pair>"
-        let files = (10..<22).map {
-            (
-                "\($0).xml",
-                "<all>" + pair.replacing("#", with: "\($0)") + ($0 % 2 == 0 ? "" : pair.replacing("#", with: "1\($0)")) + "</all>"
-            )
+        func pair(_ room: Int) -> String { "<pair><question>Where is room \(room)?</question><answer>up</answer></pair>" }
+        let files = (10..<22).map { room -> (String, String) in
+            let second: String = room % 2 == 0 ? "" : pair(100 + room)
+            return ("\(room).xml", "<all>\(pair(room))\(second)</all>")
         }
         let rows = try table(Dictionary(uniqueKeysWithValues: files))?.rows
         #expect(rows?.count == 18 && rows?.first == "answer=up question=Where is room 10?")
