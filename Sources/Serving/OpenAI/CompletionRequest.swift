@@ -8,7 +8,8 @@ import Texts
 /// - Field `prompt`: For completions: a text, texts, token ids, or lists of them. Texts with special tokens such as `<|im_end|>` are
 ///   refused; send ids.
 /// - Field `messages`: For chat: the roles `system` (or `developer`), `user`, `assistant` with its `tool_calls`, and `tool`, each with a
-///   text or text parts. Special tokens in them are plain text. If the model's template refuses them, the answer is 400 with its message.
+///   text or text parts; users and tools may send [images](images.md#answering). Special tokens in them are plain text. If the model's
+///   template refuses them, the answer is 400 with its message.
 /// - Field `input`: For responses: a text, or messages, `function_call` and `function_call_output` items.
 /// - Field `instructions`: For responses: the system message.
 /// - Field `max_tokens`, `max_completion_tokens`, `max_output_tokens`: The token limit; the second name is for chat, and responses take
