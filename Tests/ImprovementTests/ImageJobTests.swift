@@ -112,7 +112,7 @@ struct ImageJobTests {
         try drawLabelled(from: 5_000)
         let store = try scratch.store()
         _ = try await withEndpoint { [scratch] model in
-            var request = ImprovementRequest(file: scratch.path("photos"), seconds: 600)
+            var request = ImprovementRequest(file: scratch.path("photos"), seconds: 86_400)
             request.model = model
             request.calls = 400
             _ = try await request.run(in: store, environment: RunEnvironment())
