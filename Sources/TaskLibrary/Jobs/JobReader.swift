@@ -1,4 +1,4 @@
-package import Autodidact
+import Autodidact
 import Randomness
 import Texts
 
