@@ -160,7 +160,7 @@ struct NestedJSONTests {
             #"{"input_messages": [{"role": "user", "content": "hi"}], "input_tools": [{"name": "f"}], "#
             + #""gold": {"role": "assistant", "content": "yo"}}"# + "\n"
         let first = try rows(row + row.replacing("hi", with: "ho")).first
-        #expect(first?.hasPrefix("messages=[{content:hi,role:user},{content:yo,role:assistant}] tools=[{") == true)
+        #expect(first == #"messages=[{content:hi,role:user},{content:yo,role:assistant}] tools=[{\name\: \f\}]"#)
     }
 
     @Test("a fault is named with its line")

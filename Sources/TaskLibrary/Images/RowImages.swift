@@ -67,10 +67,11 @@ package struct RowImages: Sendable {
         let sample = rows.evenlySpaced(atMost: Self.mostExamined)
         let known = Set(choice.known.map(JobColumns.key))
         let names = Set(sample.flatMap(\.keys))
+        let keys = Set(names.map(JobColumns.key))
         // Programs for earlier releases rely on such rows being learned from their text alone.
         let isJobOfText =
-            choice.prompt == nil && known.isEmpty && names.map(JobColumns.key).contains(where: JobColumns.promptNames.contains)
-            && (!choice.answers.isEmpty || names.map(JobColumns.key).contains(where: JobColumns.answerNames.contains))
+            choice.prompt == nil && known.isEmpty && !keys.isDisjoint(with: JobColumns.promptNames)
+            && (!choice.answers.isEmpty || !keys.isDisjoint(with: JobColumns.answerNames))
         for name in names.sorted() where choice.admits(name) {
             if known.contains(JobColumns.key(name)) {
                 columns.append(name)

@@ -8,9 +8,10 @@ extension JobReader {
     /// Whether a row has a better and a worse response; names other than `chosen` count only if no usual column holds an answer.
     static func holdsPairs(_ file: ParsedFile) -> Bool {
         let table = ColumnTable(rows: file.rows.map(\.fields))
-        let possible = JobColumns.answerNames.contains { table.has($0) && !["category", "topic"].contains($0) } ? 1 : .max
-        return PreferenceRow.pairNames.prefix(possible).contains { names in
-            table.has(names.chosen) && table.rows.contains { $0[names.chosen] != nil && $0[names.rejected] != nil }
+        let hasAnswers = JobColumns.answerNames.contains { table.has($0) && !["category", "topic"].contains($0) }
+        return PreferenceRow.pairNames.contains { names in
+            guard names.chosen == "chosen" || !hasAnswers, table.has(names.chosen) else { return false }
+            return table.rows.contains { $0[names.chosen] != nil && $0[names.rejected] != nil }
         }
     }
 

@@ -194,9 +194,13 @@ struct InputChoice {
         // A claim may be followed by its passage, and a repeated query by the texts that it is paired with.
         let completes = other.name.isPassage || 2 * main.counts.count <= other.counts.count
         if other.name.isHeading || completes && !Self.isUsual(main) && !profiles.table.hasShape { return false }
-        let stated = profiles.table.rows.prefix(20).lazy.compactMap { known.readableAnswer(in: $0) }.first
-        guard let answer = answer ?? stated.flatMap({ profiles[$0.field] }) else { return false }
+        guard let answer = answer ?? impliedAnswer else { return false }
         return answer.column != main.column && precedes(main, answer) && precedes(answer, other)
+    }
+
+    /// The profile of the column in which the rows' shape has the answer; nil if there is none.
+    private var impliedAnswer: ColumnProfile? {
+        profiles.table.rows.prefix(20).lazy.compactMap { known.readableAnswer(in: $0) }.first.flatMap { profiles[$0.field] }
     }
 
     private func precedes(_ first: ColumnProfile, _ second: ColumnProfile) -> Bool {
