@@ -13,6 +13,8 @@ from improving.jobs import Row, read_rows, write_rows
 from .settings import SETTINGS, VALIDATED, result_of
 
 SCREENED_ROWS = 48
+# The cores of the comparisons with other programs.
+CORES = 2
 # The training of a stage of `improve`, without a clock or a gate.
 STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
 retention.tasks= evaluation.problems=1 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1 evaluation.temperature=0""".split()
@@ -34,9 +36,9 @@ class Bench:
         result: Row = json.loads(subprocess.run(command, check=True, stdout=subprocess.PIPE, text=True, env=variables).stdout)
         return result
 
-    def call(self, setting: str, *arguments: str | Path) -> Row:
-        """Runs a command on one core, with the setting's check and its limit of tokens."""
-        return self.run(*arguments, *SETTINGS[setting].check, "--maximum-tokens", str(SETTINGS[setting].maximum_tokens), cores=1)
+    def call(self, setting: str, *arguments: str | Path, cores: int = 1) -> Row:
+        """Runs a command with the setting's check and its limit of tokens."""
+        return self.run(*arguments, *SETTINGS[setting].check, "--maximum-tokens", str(SETTINGS[setting].maximum_tokens), cores=cores)
 
     def files(self, name: str, setting: str) -> tuple[Path, Path, Path]:
         """An emptied folder for an experiment, and the training and validation files in it."""
@@ -115,11 +117,11 @@ class RepairScreen:
         return figures | {key: second[key] for key in ("made", "fixed", "broken")}
 
 
-def trained(bench: Bench, setting: str, train: Path, recipe: str, changes: str, seed: int) -> Row:
+def trained(bench: Bench, setting: str, train: Path, recipe: str, changes: str, seed: int, cores: int = 1) -> Row:
     """The result of one generation, in the store beside the file. A change without a group is a setting of the recipe."""
     settings = [*STAGE, *(change if change.startswith("training.") else f"recipe.{change}" for change in changes.split())]
     options = ["--task", str(train), "--model", SETTINGS[setting].model, "--seed", str(seed), "--store", str(train.parent / "store")]
-    return bench.call(setting, "run", recipe, *options, "--set", *settings)
+    return bench.call(setting, "run", recipe, *options, "--set", *settings, cores=cores)
 
 
 def timed_runs(bench: Bench, name: str, setting: str, changes: str) -> list[Row]:

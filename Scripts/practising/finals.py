@@ -54,6 +54,11 @@ def answers(bench: Bench, test: Test, rows: list[Row], model: list[str], folder:
     return once(folder / f"{test.name}.json", evaluate)
 
 
+def base_answers(bench: Bench, test: Test, rows: list[Row], model: str, cores: int) -> Row:
+    """The answers of an untrained model. All experiments share them, so that it reads each test once."""
+    return answers(bench, test, rows, ["--model", model], bench.work / "bases" / Path(model).name, cores)
+
+
 def verdicts(test: Test, rows: list[Row], side: Row) -> Row:
     """The verdicts on a model's answers, in the order of the prompts."""
     responses = [response for _, response in sorted(side["responses"].items())]
@@ -123,8 +128,7 @@ class Final:
         tests = {}
         for test, rows in self.test_rows(bench).items():
             print(f"== {self.name}: {test.name}", file=sys.stderr)
-            # All finals share the base's responses, so that it reads each test once.
-            before = answers(bench, test, rows, ["--model", base], bench.work / "bases" / Path(base).name, self.cores)
+            before = base_answers(bench, test, rows, base, self.cores)
             # If no training was kept, the result is the base itself.
             after = answers(bench, test, rows, adapted, folder, self.cores) if adapted else before
             tests[test.name] = paired(test, rows, before, after)

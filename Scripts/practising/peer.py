@@ -1,4 +1,4 @@
-"""The experiments with TRL's GRPO on puzzles. Processor time limits them, and their names state their settings."""
+"""The experiments with TRL's GRPO on puzzles. A clock limits them, so they need idle cores. Their names state their settings."""
 
 import re
 import sys
@@ -9,7 +9,7 @@ from improving.jobs import Row
 from improving.measurement import saved_output
 
 from .experiments import Bench
-from .finals import answers, verdicts
+from .finals import answers, base_answers, verdicts
 from .settings import GYM, HERE, SETTINGS
 from .tests import validation
 
@@ -33,23 +33,25 @@ class PeerTrial:
     options: tuple[str, ...]
     setting: str = "puzzles"
 
-    def train(self, rows: Path, folder: Path) -> list[Row]:
+    def train(self, rows: Path, folder: Path) -> Row:
         setting = SETTINGS[self.setting]
         times = [minutes for minutes in CHECKPOINTS if minutes < self.minutes] + [self.minutes]
         command = ["env", f"PYTHONPATH={HERE.parent}", sys.executable, "-B", "-m", "practising.trl_grpo", str(rows), str(folder)]
         command += ["--model", setting.model, "--reward", str(GYM / "reward.py"), "--maximum-tokens", str(setting.maximum_tokens)]
         command += [*self.options, "--cores", str(self.cores), "--minutes", *map(str, times)]
-        return list(saved_output(folder / "trained.json", command)["checkpoints"])
+        return saved_output(folder / "trained.json", command)
 
     def measure(self, bench: Bench) -> Row:
         setting, test, folder = SETTINGS[self.setting], validation(self.setting), bench.work / self.name
         train, _ = setting.write(bench.data, folder)
-        rows, checkpoints = test.make(bench.data), []
-        for checkpoint in self.train(train, folder):
+        trained, rows, checkpoints = self.train(train, folder), test.make(bench.data), []
+        for checkpoint in trained["checkpoints"]:
             adapter = folder / f"step-{checkpoint['steps']}"
             answered = answers(bench, test, rows, ["--model", setting.model, "--adapter", str(adapter)], adapter, self.cores)
             checkpoints.append(checkpoint | verdicts(test, rows, answered))
-        return {"cores": self.cores, "checkpoints": checkpoints}
+        # Processors round differently, so the base answers on this one too.
+        base = verdicts(test, rows, base_answers(bench, test, rows, setting.model, self.cores))
+        return {"cores": self.cores, "precision": trained["precision"], "base": base, "checkpoints": checkpoints}
 
 
 def peer_trial(name: str) -> PeerTrial | None:

@@ -90,12 +90,12 @@ def race_table(entries: dict[str, Row]) -> list[str]:
 def peer_table(entries: dict[str, Row]) -> list[str]:
     rows: list[list[object]] = []
     for entry in entries.values():
-        base = entries.get(f"{entry['setting']}-base")
+        base = entry.get("base") or entries.get(f"{entry['setting']}-base")
         for point in entry.get("checkpoints", []):
             gains = [gain(point[key], base[key]) if base else "" for key in ("right", "content")]
             cost = [entry["cores"], round(point["seconds"] / 60), point["steps"]]
             rows.append([entry["name"], *cost, len(point["right"]), accuracy(point["right"]), *gains, point["characters"]])
-    return table("peer | cores | minutes on each | steps | n | accuracy | gain | gain in content | characters", rows)
+    return table("timed | cores | minutes | steps | n | accuracy | gain | gain in content | characters", rows)
 
 
 def final_table(entries: dict[str, Row]) -> list[str]:

@@ -1,4 +1,4 @@
-"""Trains an adapter with TRL's GRPO for some processor time; run it in Scripts as `python -m practising.trl_grpo`.
+"""Trains an adapter with TRL's GRPO for some time on idle cores; run it in Scripts as `python -m practising.trl_grpo`.
 
 The adapter is saved after the first step that passes each of the given times. The last line of the output describes these checkpoints.
 """
@@ -15,8 +15,10 @@ from typing import Any
 
 import torch
 from datasets import Dataset
+from huggingface_hub import snapshot_download
 from improving.jobs import Row, read_rows
 from peers.allocator import keep_freed_memory
+from peers.precision import TYPES, fastest
 from peft import LoraConfig
 from transformers import AutoModelForCausalLM, AutoTokenizer, TrainerCallback, set_seed
 from trl import GRPOConfig, GRPOTrainer
@@ -27,28 +29,27 @@ MICRO_BATCH = 2
 
 
 class Checkpoints(TrainerCallback):  # type: ignore[misc]
-    """Saves the adapter at certain minutes of processor time on each core, and ends the training after the last."""
+    """Saves the adapter after certain minutes, and ends the training after the last."""
 
-    def __init__(self, minutes: list[float], cores: int, folder: Path) -> None:
+    def __init__(self, minutes: list[float], folder: Path) -> None:
         self.due = sorted(minutes)
-        self.cores = cores
         self.folder = folder
         self.saved: list[Row] = []
 
     def on_train_begin(self, *_: Any, **__: Any) -> None:
-        self.began = time.process_time()
+        self.began, self.processor_began = time.monotonic(), time.process_time()
 
     def on_step_end(self, args: Any, state: Any, control: Any, **objects: Any) -> None:
-        seconds = (time.process_time() - self.began) / self.cores
-        print(f"step {state.global_step}: {seconds:.0f} s on each core")
+        seconds, processor_seconds = time.monotonic() - self.began, time.process_time() - self.processor_began
+        print(f"step {state.global_step}: {seconds:.0f} s, and {processor_seconds:.0f} s of processor time")
         if seconds >= 60 * self.due[0]:
             objects["model"].save_pretrained(self.folder / f"step-{state.global_step}")
-            self.saved.append({"steps": state.global_step, "seconds": round(seconds)})
+            self.saved.append({"steps": state.global_step, "seconds": round(seconds), "processorSeconds": round(processor_seconds)})
             self.due = [minutes for minutes in self.due if 60 * minutes > seconds]
         control.should_training_stop = not self.due
 
 
-def trainer(options: argparse.Namespace) -> Any:
+def trainer(options: argparse.Namespace, precision: str) -> Any:
     tokenizer = AutoTokenizer.from_pretrained(options.model)
 
     def prompt(row: Row) -> Any:
@@ -58,11 +59,13 @@ def trainer(options: argparse.Namespace) -> Any:
     settings = GRPOConfig(
         output_dir=str(options.folder),
         use_cpu=True,
-        bf16=True,
+        bf16=precision == "bf16",
         beta=0.0,
         gradient_checkpointing=False,
         # The default pads to 128 tokens, for the sake of GPUs.
         pad_to_multiple_of=None,
+        # A growing KV cache is no faster, and fragments the heap.
+        cache_implementation="static",
         use_transformers_continuous_batching=options.continuous,
         # The defaults would give the KV cache half of the free memory, and look for kernels of GPUs on the hub.
         transformers_continuous_batching_config={"max_memory_percent": 0.1, "auto_switch_to_flash": False},
@@ -81,7 +84,7 @@ def trainer(options: argparse.Namespace) -> Any:
         disable_tqdm=True,
     )
     return GRPOTrainer(
-        AutoModelForCausalLM.from_pretrained(options.model, dtype=torch.bfloat16),
+        AutoModelForCausalLM.from_pretrained(options.model, dtype=TYPES[precision]),
         reward_funcs=runpy.run_path(options.reward)["reward"],
         args=settings,
         train_dataset=Dataset.from_list([row | {"prompt": prompt(row)} for row in read_rows(options.rows)]),
@@ -106,13 +109,14 @@ def main() -> None:
     options = parser.parse_args()
     torch.set_num_threads(options.cores)
     keep_freed_memory()
+    precision = fastest(snapshot_download(options.model), rows=options.problems * GROUP, trains=True)
     set_seed(options.seed)
-    checkpoints = Checkpoints(options.minutes, options.cores, options.folder)
+    checkpoints = Checkpoints(options.minutes, options.folder)
     with contextlib.redirect_stdout(sys.stderr):
-        grpo = trainer(options)
+        grpo = trainer(options, precision)
         grpo.add_callback(checkpoints)
         grpo.train()
-    print(json.dumps({"checkpoints": checkpoints.saved}))
+    print(json.dumps({"precision": precision, "checkpoints": checkpoints.saved}))
 
 
 if __name__ == "__main__":
