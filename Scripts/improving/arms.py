@@ -11,7 +11,7 @@ from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 
-from .jobs import JOBS, Job, Row, grouped, read_rows, write_rows
+from .jobs import JOBS, Job, Row, executable, grouped, read_rows, write_rows
 
 GIVEN = "given"
 TAUGHT = "taught"
@@ -44,9 +44,14 @@ class Setting:
         if self.job.kind == "goals":
             train = goals(train, database)
             test = self.test_goals(goals(test, database), database)
+        train, test = self.prepared(train, database), self.prepared(test, database)
         given, others = self.drawn(train, random.Random(seed), database)
         write_rows(folder / self.job.train, {GIVEN: given, TAUGHT: given + others, ALL: train}[arm])
         write_rows(folder / self.job.test, test)
+
+    def prepared(self, rows: list[Row], database: Path) -> list[Row]:
+        """The rows with the columns that all arms get."""
+        return rows
 
     def test_goals(self, recorded: list[Row], database: Path) -> list[Row]:
         """The test goals of an agent, which get no episode."""
@@ -82,9 +87,36 @@ class Setting:
         secret = "episode" if self.job.kind == "goals" else self.job.answer
         rest = {column: value for column, value in row.items() if column != secret}
         if self.job.kind == "queries":
-            with closing(sqlite3.connect(f"{database.as_uri()}?mode=ro", uri=True)) as connection:
-                return rest | {"result": connection.execute(row[self.job.answer]).fetchall()}
+            return rest | {"result": selected(database, row[self.job.answer])}
         return rest
+
+
+@dataclass(frozen=True)
+class CheckedSetting(Setting):
+    """A job of equations or queries that a verifier program checks by their results, so that `improve` cannot search for solutions.
+
+    Its rows have the result in `answer`, and the equation or query of the data set's column `source` in `solution`.
+    """
+
+    source: str
+
+    def prepared(self, rows: list[Row], database: Path) -> list[Row]:
+        def result(row: Row) -> str:
+            return json.dumps(selected(database, row[self.source]) if self.job.has_database else row["answer"])
+
+        return [{"question": row["question"], "answer": result(row), "solution": row[self.source]} for row in rows]
+
+    def hidden(self, row: Row, database: Path) -> Row:
+        return {"question": row["question"], "answer": row["answer"]}
+
+    def options(self, folder: Path) -> list[str]:
+        checked = ["queries", str(self.job.database(folder))] if self.job.has_database else ["sums"]
+        return ["--verifier", str(executable(folder.resolve() / "verifier", "results", *checked))]
+
+
+def selected(database: Path, query: str) -> list[tuple[object, ...]]:
+    with closing(sqlite3.connect(f"{database.as_uri()}?mode=ro", uri=True)) as connection:
+        return connection.execute(query).fetchall()
 
 
 def agent_command(database: Path) -> list[str]:
@@ -111,6 +143,8 @@ SETTINGS = {
     "entities": Setting(JOBS["entities"], 200),
     "geography": Setting(JOBS["geography"], 100),
     "sums": Setting(JOBS["sums"], 60),
+    "geography-checked": CheckedSetting(replace(JOBS["geography"], answer="solution"), 100, source="query"),
+    "sums-checked": CheckedSetting(replace(JOBS["sums"], answer="solution"), 60, source="equation"),
     "descriptions": Setting(JOBS["descriptions"], 100),
     "agent": Setting(replace(JOBS["geography"], kind="goals", answer="values"), 50),
 }

@@ -69,11 +69,14 @@ class Measurement:
     def autodidact(self, name: str, arguments: list[str]) -> Row:
         return self.step(name, [self.options.program, *arguments, "--store", str(self.folder / OURS / "store"), "--json"])
 
+    def check_options(self) -> list[str]:
+        """The options with which `improve` can check responses."""
+        return ["--database", str(self.job.database(self.tasks))] if self.job.kind == "queries" else []
+
     def arguments(self) -> list[str]:
         job = self.job
         arguments = ["improve", str(self.tasks / job.train), "--test", str(self.tasks / job.test), "--time", f"{60 * job.minutes:.0f}s"]
-        if job.kind == "queries":
-            arguments += ["--database", str(job.database(self.tasks))]
+        arguments += self.check_options()
         # A named language model has no encoder as its rival.
         if job.reference != "peer":
             arguments += ["--model", job.model]

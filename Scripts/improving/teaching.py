@@ -4,7 +4,6 @@
 import argparse
 import json
 import os
-import shlex
 import subprocess
 from concurrent.futures import ThreadPoolExecutor
 from dataclasses import replace
@@ -44,14 +43,17 @@ class ArmMeasurement(Measurement):
         SETTINGS[setting].write(arm, seed, options.tasks, tasks, VALIDATION_SHARE if options.validation else 0)
         job = replace(SETTINGS[setting].job, minutes=options.minutes)
         super().__init__(name, job, argparse.Namespace(**vars(options) | {"tasks": tasks, "only": OURS}))
+        self.setting = SETTINGS[setting]
         self.seed = seed
         self.agent = agent_command(job.database(tasks))
 
+    def check_options(self) -> list[str]:
+        return self.setting.options(self.tasks)
+
     def arguments(self) -> list[str]:
-        agent = ["--agent", shlex.join(self.agent)] if self.job.kind == "goals" else []
         changes = ["--set", *self.changes] if self.changes else []
         model = ["--model", self.options.model] if self.options.model else []
-        return [*super().arguments(), "--seed", str(self.seed), *model, *agent, *changes]
+        return [*super().arguments(), "--seed", str(self.seed), *model, *changes]
 
     def responses(self, model: str) -> list[str]:
         """An agent's responses are its last words when it uses the served model."""
