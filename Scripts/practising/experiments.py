@@ -5,15 +5,17 @@ import os
 import shutil
 import subprocess
 import sys
+import time
 from dataclasses import dataclass, replace
 from pathlib import Path
+from typing import Protocol
 
 from improving.jobs import Row, read_rows, write_rows
 
 from .settings import SETTINGS, VALIDATED, result_of
 
 SCREENED_ROWS = 48
-# The cores of the comparisons with other programs.
+# The cores of the finals, and of the comparisons with other programs.
 CORES = 2
 # The training of a stage of `improve`, without a clock or a gate.
 STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
@@ -46,6 +48,18 @@ class Bench:
         if folder.exists():
             shutil.rmtree(folder)
         return folder, *SETTINGS[setting].write(self.data, folder)
+
+
+class Experiment(Protocol):
+    """A measurement that has one entry in the record."""
+
+    @property
+    def name(self) -> str: ...
+
+    @property
+    def setting(self) -> str: ...
+
+    def measure(self, bench: Bench) -> Row: ...
 
 
 def processor_seconds() -> float:
@@ -124,15 +138,17 @@ def trained(bench: Bench, setting: str, train: Path, recipe: str, changes: str, 
     return bench.call(setting, "run", recipe, *options, "--set", *settings, cores=cores)
 
 
-def timed_runs(bench: Bench, name: str, setting: str, changes: str) -> list[Row]:
-    """The results of GRPO with three seeds, each with its processor time."""
+def timed_grpo(bench: Bench, setting: str, train: Path, changes: str, seed: int, cores: int) -> Row:
+    """The result of GRPO, with its elapsed time and its processor time."""
+    began, processor_began = time.monotonic(), processor_seconds()
+    run = trained(bench, setting, train, "grpo", f"{changes} learningRate=3e-5", seed, cores)
+    return run | {"elapsedSeconds": round(time.monotonic() - began, 1), "processorSeconds": round(processor_seconds() - processor_began, 1)}
+
+
+def timed_runs(bench: Bench, name: str, setting: str, changes: str, cores: int = 1) -> list[Row]:
+    """The timed results of GRPO with three seeds."""
     _, train, _ = bench.files(name, setting)
-    runs = []
-    for seed in (1, 2, 3):
-        began = processor_seconds()
-        run = trained(bench, setting, train, "grpo", f"{changes} learningRate=3e-5", seed)
-        runs.append(run | {"processorSeconds": round(processor_seconds() - began, 1)})
-    return runs
+    return [timed_grpo(bench, setting, train, changes, seed, cores) for seed in (1, 2, 3)]
 
 
 @dataclass(frozen=True)
@@ -156,22 +172,26 @@ class Timing:
 
 @dataclass(frozen=True)
 class Race:
-    """The processor time of the first four steps of a trial of GRPO on puzzles, with several seeds.
+    """The time of the first four steps of a trial of GRPO on puzzles, with several seeds.
 
-    Start all races at once on one core, so that a machine whose speed varies slows them alike.
+    Start all races for one core at once on the same core, so that a machine whose speed varies slows them alike. A race for more cores
+    needs them idle.
     """
 
     label: str
     changes: str = ""
+    cores: int = 1
     setting: str = "puzzles"
 
     @property
     def name(self) -> str:
-        return f"{self.setting}-race-{self.label}"
+        return f"{self.setting}-race-{self.label}" + (f"-{self.cores}cores" if self.cores > 1 else "")
 
     def measure(self, bench: Bench) -> Row:
-        runs = timed_runs(bench, self.name, self.setting, f"steps=4 problemsPerStep=4 {self.changes}")
+        runs = timed_runs(bench, self.name, self.setting, f"steps=4 problemsPerStep=4 {self.changes}", self.cores)
         figures: Row = {key: [run[key] for run in runs] for key in ("tokensSampled", "tokensTrained", "processorSeconds")}
+        if self.cores > 1:
+            figures |= {"cores": self.cores, "elapsedSeconds": [run["elapsedSeconds"] for run in runs]}
         return figures | {"changes": self.changes}
 
 
@@ -272,8 +292,9 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
 
 # These run only by name, since those with `earlier` in theirs need the program of commit b54e6733, which has no shortcuts.
 COMPARISONS: list[Race | Trial] = [
-    Race("earlier"),
-    Race("screen-cache-loops", OTHERS),
+    *(Race("earlier", cores=cores) for cores in (1, CORES)),
+    *(Race("screen-cache-loops", OTHERS, cores) for cores in (1, CORES)),
+    Race("plain", cores=CORES),
     reseeded(replace(trial("puzzles", "grpo", 3e-5), label="earlier")),
 ]
 

@@ -9,7 +9,7 @@ from improving.jobs import Row
 from improving.measurement import saved_output
 
 from .experiments import Bench
-from .finals import answers, base_answers, verdicts
+from .readings import base_reading, reading
 from .settings import GYM, HERE, SETTINGS
 from .tests import validation
 
@@ -44,13 +44,13 @@ class PeerTrial:
     def measure(self, bench: Bench) -> Row:
         setting, test, folder = SETTINGS[self.setting], validation(self.setting), bench.work / self.name
         train, _ = setting.write(bench.data, folder)
-        trained, rows, checkpoints = self.train(train, folder), test.make(bench.data), []
+        trained, checkpoints = self.train(train, folder), []
         for checkpoint in trained["checkpoints"]:
             adapter = folder / f"step-{checkpoint['steps']}"
-            answered = answers(bench, test, rows, ["--model", setting.model, "--adapter", str(adapter)], adapter, self.cores)
-            checkpoints.append(checkpoint | verdicts(test, rows, answered))
+            model = ["--model", setting.model, "--adapter", str(adapter)]
+            checkpoints.append(checkpoint | reading(bench, test, model, adapter, self.cores))
         # Processors round differently, so the base answers on this one too.
-        base = verdicts(test, rows, base_answers(bench, test, rows, setting.model, self.cores))
+        base = base_reading(bench, test, setting.model, self.cores)
         return {"cores": self.cores, "precision": trained["precision"], "base": base, "checkpoints": checkpoints}
 
 

@@ -13,6 +13,13 @@ def recorded() -> dict[str, Row]:
     return {entry["name"]: entry for entry in read_entries(RECORD)}
 
 
+def required(name: str, by: str) -> Row:
+    """The entry of an experiment on which another one depends."""
+    if not (entry := recorded().get(name)):
+        raise SystemExit(f"error: {by} needs the result of {name}; run that first")
+    return entry
+
+
 def keep(entry: Row) -> None:
     """Adds an entry; one process for each core may do so at the same time."""
     with locked(RECORD):
@@ -77,14 +84,17 @@ def timing_table(entries: dict[str, Row]) -> list[str]:
 
 
 def race_table(entries: dict[str, Row]) -> list[str]:
-    """The processor time with each seed, and the speed-up over the earlier program with its range over the seeds."""
+    """The time with each seed, and the speed-up over the earlier program on as many cores, with its range over the seeds."""
     rows: list[list[object]] = []
     for entry in (entry for entry in entries.values() if "processorSeconds" in entry):
-        seconds, earlier = entry["processorSeconds"], entries.get(f"{entry['setting']}-race-earlier", entry)["processorSeconds"]
-        ratios = [old / new for old, new in zip(earlier, seconds, strict=True)]
-        speed_up = f"{sum(earlier) / sum(seconds):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
-        rows.append([entry["name"], ", ".join(f"{one:.0f}" for one in seconds), speed_up])
-    return table("race | seconds of processor time | speed-up", rows)
+        # Races on one core share it, so only their processor time counts.
+        key, ending = ("elapsedSeconds", f"-{entry['cores']}cores") if "cores" in entry else ("processorSeconds", "")
+        speed_up = ""
+        if earlier := entries.get(f"{entry['setting']}-race-earlier{ending}"):
+            ratios = [old / new for old, new in zip(earlier[key], entry[key], strict=True)]
+            speed_up = f"{sum(earlier[key]) / sum(entry[key]):.2f} ({min(ratios):.2f} to {max(ratios):.2f})"
+        rows.append([entry["name"], ", ".join(f"{one:.0f}" for one in entry[key]), speed_up])
+    return table("race | seconds | speed-up", rows)
 
 
 def peer_table(entries: dict[str, Row]) -> list[str]:
@@ -98,17 +108,31 @@ def peer_table(entries: dict[str, Row]) -> list[str]:
     return table("timed | cores | minutes | steps | n | accuracy | gain | gain in content | characters", rows)
 
 
+def prompt_table(entries: dict[str, Row]) -> list[str]:
+    rows = [
+        [entry["setting"], label, len(tried["right"]), accuracy(tried["right"]), tried["cutOff"], "best" if label == entry["best"] else ""]
+        for entry in entries.values()
+        for label, tried in entry.get("messages", {}).items()
+    ]
+    return table("setting | system message | n | accuracy | cut off | choice", rows)
+
+
 def final_table(entries: dict[str, Row]) -> list[str]:
-    def cells(before: Row, after: Row) -> list[object]:
+    def row(label: str, result: Row, control: Row | None) -> list[object]:
+        after = result["verdicts"]
+        start = [label, result["test"], len(after["right"])]
+        if not control:
+            return [*start, "not measured", accuracy(after["right"]), "", "", "", ""]
+        before = control["verdicts"]
+        if before["prompts"] != after["prompts"]:
+            raise SystemExit(f"error: {result['name']} and {control['name']} have answered different prompts; measure one of them again")
         gains = [gain(after[key], before[key]) if key in after else "" for key in ("right", "content")]
         counts = [f"{before[key]}, {after[key]}" for key in ("cutOff", "unscorable")]
-        return [len(after["right"]), accuracy(before["right"]), accuracy(after["right"]), *gains, *counts]
+        return [*start, accuracy(before["right"]), accuracy(after["right"]), *gains, *counts]
 
-    finals = {name: entry["tests"] for name, entry in entries.items() if "tests" in entry}
-    rows = [[name, test, *cells(pair["base"], pair["result"])] for name, tests in finals.items() for test, pair in tests.items()]
-    if {"agent-final", "agent-cloning"} <= finals.keys():
-        cloned, practised = (finals[name]["new-goals"]["result"] for name in ("agent-cloning", "agent-final"))
-        rows.append(["agent-final, with cloning as the control", "new-goals", *cells(cloned, practised)])
+    rows = [row(entry["final"], entry, entries.get(entry["control"])) for entry in entries.values() if "final" in entry]
+    if practised := entries.get("agent-final-new-goals"):
+        rows.append(row("agent-final, with cloning as the control", practised, entries.get("agent-cloning-new-goals")))
     return table("final | test | n | control | result | gain | gain in content | cut off in each | unscorable in each", rows)
 
 
@@ -128,5 +152,5 @@ def tables(entries: dict[str, Row]) -> str:
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
-    others = (answering_tables, timing_table, race_table, peer_table, final_table)
+    others = (answering_tables, timing_table, race_table, peer_table, prompt_table, final_table)
     return "\n".join(lines + [line for other in others for line in other(entries)])

@@ -1,14 +1,13 @@
 """The program's side of the comparison with TRL: GRPO on puzzles, timed on idle cores. The names of the trials state their settings."""
 
 import re
-import time
 from dataclasses import dataclass
 from pathlib import Path
 
 from improving.jobs import Row
 
-from .experiments import CORES, OTHERS, Bench, processor_seconds, trained
-from .finals import answers, base_answers, once, verdicts
+from .experiments import CORES, OTHERS, Bench, timed_grpo
+from .readings import base_reading, once, reading
 from .settings import SETTINGS
 from .tests import validation
 
@@ -27,19 +26,17 @@ class TimedTrial:
     setting: str = "puzzles"
 
     def train(self, bench: Bench, rows: Path) -> Row:
-        changes = f"steps={self.steps} problemsPerStep=4 {self.changes} learningRate=3e-5"
-        began, processor_began = time.monotonic(), processor_seconds()
-        run = trained(bench, self.setting, rows, "grpo", changes, self.seed, CORES)
-        cost = {"seconds": round(time.monotonic() - began), "processorSeconds": round(processor_seconds() - processor_began)}
-        return {"steps": self.steps} | cost | {key: run[key] for key in ("tokensSampled", "tokensTrained")}
+        run = timed_grpo(bench, self.setting, rows, f"steps={self.steps} problemsPerStep=4 {self.changes}", self.seed, CORES)
+        cost = {"steps": self.steps, "seconds": round(run["elapsedSeconds"]), "processorSeconds": round(run["processorSeconds"])}
+        return cost | {key: run[key] for key in ("tokensSampled", "tokensTrained")}
 
     def measure(self, bench: Bench) -> Row:
         setting, test, folder = SETTINGS[self.setting], validation(self.setting), bench.work / self.name
         train, _ = setting.write(bench.data, folder)
-        cost, rows = once(folder / "trained.json", lambda: self.train(bench, train)), test.make(bench.data)
-        answered = answers(bench, test, rows, ["--model", "last", "--store", str(folder / "store")], folder, CORES)
-        base = verdicts(test, rows, base_answers(bench, test, rows, setting.model, CORES))
-        return {"cores": CORES, "changes": self.changes, "base": base, "checkpoints": [cost | verdicts(test, rows, answered)]}
+        cost = once(folder / "trained.json", lambda: self.train(bench, train))
+        verdicts = reading(bench, test, ["--model", "last", "--store", str(folder / "store")], folder, CORES)
+        base = base_reading(bench, test, setting.model, CORES)
+        return {"cores": CORES, "changes": self.changes, "base": base, "checkpoints": [cost | verdicts]}
 
 
 def timed_trial(name: str) -> TimedTrial | None:
