@@ -7,7 +7,7 @@ from improving.jobs import Row
 
 from .experiments import Bench
 from .readings import reading
-from .record import required
+from .record import difference, required
 from .settings import SETTINGS, VALIDATED
 from .tests import TESTS, Test, validation
 
@@ -66,7 +66,10 @@ class PromptChoice:
             folder = bench.work / self.name / label
             model = ["--model", SETTINGS[self.setting].model, *system_option(self.setting, label, folder)]
             tried[label] = reading(bench, test, model, folder, cores=1)
-        return {"messages": tried, "best": max(tried, key=lambda label: tried[label]["right"].count("1"))}
+        best = max(tried, key=lambda label: tried[label]["right"].count("1"))
+        # A message that leads only by chance could make the control weaker on the test.
+        lead, error = difference(tried[best]["right"], tried[DEFAULT]["right"])
+        return {"messages": tried, "best": best if lead > error else DEFAULT}
 
 
 @dataclass(frozen=True)

@@ -9,6 +9,10 @@ from improving.record import RECORDS, locked, read_entries, write_entries
 RECORD = RECORDS / "practice.json"
 
 
+class MissingResultError(Exception):
+    """An experiment cannot run, since it needs the result of another one."""
+
+
 def recorded() -> dict[str, Row]:
     return {entry["name"]: entry for entry in read_entries(RECORD)}
 
@@ -16,7 +20,7 @@ def recorded() -> dict[str, Row]:
 def required(name: str, by: str) -> Row:
     """The entry of an experiment on which another one depends."""
     if not (entry := recorded().get(name)):
-        raise SystemExit(f"error: {by} needs the result of {name}; run that first")
+        raise MissingResultError(f"{by} needs the result of {name}; run that first")
     return entry
 
 
@@ -27,11 +31,16 @@ def keep(entry: Row) -> None:
         write_entries(RECORD, [entries[name] for name in sorted(entries)])
 
 
-def gain(after: str, before: str) -> str:
-    """The paired difference of two strings of verdicts in points, with its 95 % interval by the normal approximation."""
+def difference(after: str, before: str) -> tuple[float, float]:
+    """The paired difference of two strings of verdicts in points, and its standard error."""
     differences = [100 * (int(new) - int(old)) for new, old in zip(after, before, strict=True)]
-    mean, margin = statistics.fmean(differences), 1.96 * statistics.stdev(differences) / math.sqrt(len(differences))
-    return f"{mean:+.1f} [{mean - margin:.1f}, {mean + margin:.1f}]"
+    return statistics.fmean(differences), statistics.stdev(differences) / math.sqrt(len(differences))
+
+
+def gain(after: str, before: str) -> str:
+    """That difference with its 95 % interval by the normal approximation."""
+    mean, error = difference(after, before)
+    return f"{mean:+.1f} [{mean - 1.96 * error:.1f}, {mean + 1.96 * error:.1f}]"
 
 
 def points(estimate: Row) -> str:
@@ -103,9 +112,21 @@ def peer_table(entries: dict[str, Row]) -> list[str]:
         base = entry.get("base") or entries.get(f"{entry['setting']}-base")
         for point in entry.get("checkpoints", []):
             gains = [gain(point[key], base[key]) if base else "" for key in ("right", "content")]
-            cost = [entry["cores"], round(point["seconds"] / 60), point["steps"]]
+            cost = [entry["cores"], f"{point['seconds'] / 60:.1f}", point["steps"]]
             rows.append([entry["name"], *cost, len(point["right"]), accuracy(point["right"]), *gains, point["characters"]])
     return table("timed | cores | minutes | steps | n | accuracy | gain | gain in content | characters", rows)
+
+
+def lead_table(entries: dict[str, Row]) -> list[str]:
+    """Each timed trial beside the last checkpoint of each trial of TRL on as many cores."""
+    last = {name: entry["checkpoints"][-1] for name, entry in entries.items() if "checkpoints" in entry}
+    rows: list[list[object]] = [
+        [ours, peer, *(gain(last[ours][key], last[peer][key]) for key in ("right", "content"))]
+        for ours in last
+        for peer in last
+        if "-timed-" in ours and "-trl-" in peer and entries[ours]["cores"] == entries[peer]["cores"]
+    ]
+    return table("timed | peer | lead | lead in content", rows)
 
 
 def prompt_table(entries: dict[str, Row]) -> list[str]:
@@ -152,5 +173,5 @@ def tables(entries: dict[str, Row]) -> str:
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
-    others = (answering_tables, timing_table, race_table, peer_table, prompt_table, final_table)
+    others = (answering_tables, timing_table, race_table, peer_table, lead_table, prompt_table, final_table)
     return "\n".join(lines + [line for other in others for line in other(entries)])
