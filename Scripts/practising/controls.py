@@ -80,24 +80,23 @@ class Control:
     """
 
     model: str
-    setting: str
     test: Test
+
+    @property
+    def setting(self) -> str:
+        """The setting to which the test or the validation rows belong."""
+        return next(name for name in VALIDATED if self.test in TESTS[name] or self.test.name == validation(name).name)
 
     @property
     def name(self) -> str:
         family = Path(self.model).name.partition("-")[0].lower()
         return f"control-{family}-{self.test.name}"
 
-    @property
-    def choice(self) -> PromptChoice | None:
-        return next((choice for choice in CHOICES if self.test in TESTS[choice.setting]), None)
-
     def measure(self, bench: Bench) -> Row:
-        folder, label, system = bench.work / self.name, DEFAULT, []
-        if choice := self.choice:
-            label = required(choice.name, by=self.name)["best"]
-            system = system_option(choice.setting, label, folder)
-        verdicts = reading(bench, self.test, ["--model", self.model, *system], folder, cores=1)
+        folder, label = bench.work / self.name, DEFAULT
+        if self.test in TESTS[self.setting]:
+            label = required(PromptChoice(self.setting).name, by=self.name)["best"]
+        verdicts = reading(bench, self.test, ["--model", self.model, *system_option(self.setting, label, folder)], folder, cores=1)
         return {"model": self.model, "message": label, "verdicts": verdicts}
 
 

@@ -101,7 +101,7 @@ class FinalTest:
 
     @property
     def control(self) -> Control:
-        return Control(SETTINGS[self.setting].model, self.setting, self.test)
+        return Control(SETTINGS[self.setting].model, self.test)
 
     def model(self, bench: Bench) -> list[str]:
         """The options that name the trained model; if no training was kept, that is the base itself."""
