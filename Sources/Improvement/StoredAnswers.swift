@@ -3,41 +3,44 @@ import Composition
 import RunStore
 import TaskLibrary
 
-/// Carries the greedy answers of a run's final weights to held-out rows from the cache of one command to that of the next.
+/// Carries the greedy answers of some weights, with one frequency penalty, from one command to the next.
 struct StoredAnswers {
-    private let runID: String
+    private let state: EvaluationCache.ModelState
     private let answers: GreedyAnswers
-    private let cache: EvaluationCache
-    /// One place for each frequency penalty; none if responses are not kept.
-    private var places: [(state: EvaluationCache.ModelState, responses: KeptResponses)] = []
+    private let kept: KeptResponses
+    private let store: RunStore
 
-    /// The policy only encodes and decodes, so it may hold other weights than the run's.
-    init(
-        of run: RunOverview, in store: RunStore, by policy: any Policy, on task: OpenedTask, penalties: [Float], cache: EvaluationCache,
+    /// Nil if responses are not kept. The policy only encodes and decodes, so it may hold other weights.
+    init?(
+        of weightsHash: String, penalty: Float, by policy: any Policy, on task: OpenedTask, in store: RunStore,
         notify: @escaping (String) -> Void
     ) async throws {
-        (runID, answers, self.cache) = (run.id, GreedyAnswers(family: task.family, policy: policy), cache)
         // All recalled responses are judged, needed or not, which may cost a judge more than they save.
-        if task.judgeKind == .model { return }
-        for penalty in penalties {
+        guard task.judgeKind != .model,
             let kept = try await KeptResponses(
-                by: policy, weightsHash: run.weightsHash, penalty: penalty, on: task.family, in: store, notify: notify)
-            if let kept { places.append((EvaluationCache.ModelState(weightsHash: run.weightsHash, frequencyPenalty: penalty), kept)) }
-        }
+                by: policy, weightsHash: weightsHash, penalty: penalty, on: task.family, in: store, notify: notify)
+        else { return nil }
+        state = EvaluationCache.ModelState(weightsHash: weightsHash, frequencyPenalty: penalty)
+        answers = GreedyAnswers(family: task.family, policy: policy)
+        self.kept = kept
+        self.store = store
     }
 
-    /// Judges the responses that are kept beside the run, and adds them to the cache.
-    func recall() async throws {
-        for (state, kept) in places {
-            let problems = try heldOut()
-            cache.keep(judged: try await answers.judged(try kept.read(for: problems, beside: [runID]), among: problems), of: state)
-        }
+    /// Judges the responses to the rows of a split that are kept beside any run.
+    func recall(_ split: Split) async throws -> [Episode] {
+        let problems = try answers.problems(split, atMost: CountLimits.items)
+        return try await answers.judged(try kept.read(for: problems, beside: try store.allRunIDs()), among: problems)
     }
 
-    /// Keeps the responses in the cache beside the run.
-    func save() throws {
-        for (state, kept) in places { try kept.add(try heldOut().compactMap { cache.greedy(of: state, on: $0) }, beside: runID) }
-    }
+    /// Adds the kept answers to held-out rows to a cache.
+    func recall(into cache: EvaluationCache) async throws { cache.keep(judged: try await recall(.heldOut), of: state) }
 
-    private func heldOut() throws -> [Problem] { try answers.problems(.heldOut, atMost: CountLimits.items) }
+    /// Keeps some responses beside a run.
+    func save(_ episodes: [Episode], beside runID: String) throws { try kept.add(episodes, beside: runID) }
+
+    /// Keeps the responses to held-out rows that a cache has beside a run.
+    func save(from cache: EvaluationCache, beside runID: String) throws {
+        let problems = try answers.problems(.heldOut, atMost: CountLimits.items)
+        try save(problems.compactMap { cache.greedy(of: state, on: $0) }, beside: runID)
+    }
 }

@@ -88,6 +88,17 @@ struct KeptResponseTests {
         #expect(measured.after.count == 40 && measured.after.allSatisfy { kept.known($0.problem) == nil })
     }
 
+    @Test("the start answers only the test rows that follow its known ones", arguments: [(10, 30), (40, 0)])
+    func knownStart(known: Int, asked: Int) async throws {
+        let tested = try answers.problems(.sealed, atMost: 40)
+        let earlier: [Episode] = try await answers.episodes(on: Array(tested.prefix(known))).map { $0.judged(.wrong("known")) }
+        let budget = FinalTest.Budget.time(Stopwatch(clock: TickingClock()), deadline: 1_000)
+        let conditions = FinalTest.Conditions(start: .last(answers) {}, budget: budget, knownOfStart: earlier.reversed())
+        let before = try await FinalTest(finalist: Finalist(answers, weightsHash: ""), conditions: conditions).run().before
+        #expect(before.map(\.problem) == tested && Array(before.prefix(known)) == earlier)
+        #expect(before.count { $0.verdict.feedback != "known" } == asked)
+    }
+
     @Test("known responses are judged without the policy, and do not count as progress")
     func knownResponses() async throws {
         let reported = Calls()

@@ -50,6 +50,11 @@ struct StoredResponseTests {
         return (measured.result, measured.greedy, notes)
     }
 
+    private func signs() throws -> ImprovementRequest {
+        let rows = (100..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,s" : "* 1,p")" }
+        return ImprovementRequest(file: try scratch.write("signs.csv", ["text,label"] + rows), seconds: 40, model: "seedling")
+    }
+
     private func file(of runID: String) throws -> URL {
         let folder = store.responsesFolder(of: runID)
         return folder.appendingPathComponent(try #require(try SystemDisk().contents(of: folder).first) + "/responses.json")
@@ -67,6 +72,14 @@ struct StoredResponseTests {
         try store.deleteRun(one)
         let rest = try await compare(other, rows: 9)
         #expect(rest.notes.mention("Reusing 3 responses") && rest.greedy == longer.greedy)
+    }
+
+    @Test("a base that is named first reuses its responses too")
+    func baseFirst() async throws {
+        let run = try await train()
+        _ = try await compare(run)
+        let swapped = try await compare("seedling") { $0.compare = run }
+        #expect(swapped.notes.mention("Reusing 6 responses that seedling has given"))
     }
 
     @Test("another limit, 8 bits, other weights, samples and an evaluation without a run reuse nothing")
@@ -112,23 +125,34 @@ struct StoredResponseTests {
 
     @Test("an improvement keeps its held-out responses, which a later command recalls as the weights give them")
     func improvement() async throws {
-        let rows = (100..<200).map { "\($0) \($0 % 2 == 0 ? "+ 1,s" : "* 1,p")" }
-        let request = ImprovementRequest(file: try scratch.write("signs.csv", ["text,label"] + rows), seconds: 40, model: "seedling")
         let environment = NoteLog().environment().with(store)
-        let run = try store.run(named: try await request.run(in: store, environment: environment).runID)
+        let run = try store.run(named: try await signs().run(in: store, environment: environment).runID)
         try await ProgramHost.with(in: environment) { host in
             let task = try await Answerer.task(of: run.manifest, in: store, host: host)
             let policy = try await MeasuredPolicy(try await environment.resolve(run.id), settings: BackendSettings(), host: host).policy
             let cache = EvaluationCache()
-            try await StoredAnswers(of: run, in: store, by: policy, on: task, penalties: [0], cache: cache, notify: environment.notify)
-                .recall()
+            let stored = try await StoredAnswers(of: run.weightsHash, penalty: 0, by: policy, on: task, in: store) { _ in }
+            try await stored?.recall(into: cache)
             let answers = GreedyAnswers(family: task.family, policy: policy)
             let known = await answers.keeping(in: cache, as: run.weightsHash).known
             let recalled = try answers.problems(.heldOut, atMost: 100).compactMap(known)
             try #require(!recalled.isEmpty)
             #expect(try await answers.episodes(on: recalled.map(\.problem)) == recalled)
-            let kept = try KeptResponses.File.responses(in: try file(of: run.id).deletingLastPathComponent())
-            #expect(kept.count == recalled.count)
+            #expect(try await stored?.recall(.sealed).isEmpty == true)
         }
+    }
+
+    @Test("a second improvement reuses the base's answers, until the first one's texts are erased")
+    func secondImprovement() async throws {
+        func improve() async throws -> (result: ImprovementResult, reuses: Bool) {
+            let notes = NoteLog()
+            let result = try await signs().run(in: store, environment: notes.environment().with(store))
+            return (result, notes.mention("that the base has given to test rows"))
+        }
+        let (first, second) = (try await improve(), try await improve())
+        #expect(!first.reuses && second.reuses)
+        #expect(second.result.before.accuracy == first.result.before.accuracy && second.result.before.n == first.result.before.n)
+        try store.eraseTexts(ofRuns: try store.allRunIDs())
+        #expect(try await !improve().reuses)
     }
 }

@@ -35,7 +35,7 @@ struct PreparedEvaluation: Sendable {
     let listing: URL?
     /// Whether that file gets each label's probability.
     let addsProbabilities: Bool
-    /// The run beside which the greedy responses of the second policy are kept; nil if neither policy is a run in the store.
+    /// The run beside which greedy responses are kept; nil if neither policy is a run in the store.
     let keepingRunID: String?
     let environment: RunEnvironment
 
@@ -123,8 +123,9 @@ struct PreparedEvaluation: Sendable {
         switch subjects[place] {
         case .languageModel(let measured):
             let model = model(of: measured, at: place)
-            if place == 0 { return try await measure(measured, as: model, on: task, settings: settings) }
-            return try await measureCompared(measured, as: model, settings: settings)
+            // The responses of a run belong beside that run, and only the last one keeps any.
+            if place == 0 && measured.runID != nil { return try await measure(measured, as: model, on: task, settings: settings) }
+            return try await measureKeeping(measured, as: model, on: place == 0 ? task : comparedTask, settings: settings)
         case .predictor(let predictor):
             try settings.validate(prefix: "")
             let family = (place == 0 ? task : comparedTask).family
@@ -133,16 +134,16 @@ struct PreparedEvaluation: Sendable {
         }
     }
 
-    /// Measures the second policy; if it only answers greedily, the responses that are kept beside any run are not computed again.
-    private func measureCompared(_ measured: MeasuredPolicy, as model: AnsweringModel, settings: EvaluationSettings) async throws
-        -> AccuracyMeasurement
+    /// Measures a policy; if it only answers greedily, the responses that are kept beside any run are not computed again.
+    private func measureKeeping(_ measured: MeasuredPolicy, as model: AnsweringModel, on task: OpenedTask, settings: EvaluationSettings)
+        async throws -> AccuracyMeasurement
     {
         guard settings.temperature == 0, let keepingRunID, let store = try environment.openStore(),
             let kept = try await KeptResponses(
-                by: model.policy, weightsHash: model.weightsHash, on: comparedTask.family, in: store, notify: environment.notify)
-        else { return try await measure(measured, as: model, on: comparedTask, settings: settings) }
+                by: model.policy, weightsHash: model.weightsHash, on: task.family, in: store, notify: environment.notify)
+        else { return try await measure(measured, as: model, on: task, settings: settings) }
         var known: [Problem.ID: Completion] = [:]
-        let measurement = try await measure(measured, as: model, on: comparedTask, settings: settings) { problems in
+        let measurement = try await measure(measured, as: model, on: task, settings: settings) { problems in
             known = try kept.read(for: problems, beside: try store.allRunIDs())
             let count = problems.count { known[$0.id] != nil }
             if count > 0 { environment.notify("Reusing \(counted(count, "response")) that \(shortName(model.name)) has given before.") }

@@ -16,6 +16,8 @@ struct FinalTest {
         let budget: Budget
         /// The seconds by which a slow start may pass the deadline until it has answered `pairedRows`.
         var overtime = 0.0
+        /// The answers to test rows that a start which answers last has given in an earlier command.
+        var knownOfStart: [Episode] = []
     }
 
     /// The model that the improvement began with.
@@ -100,9 +102,7 @@ struct FinalTest {
         if case .commonestAnswer = start { before = [] }
         if case .last(let answers, let restore) = start {
             try await restore()
-            let overtime = conditions.overtime
-            before = Array(
-                try await inBlocks(played.map(\.problem), "testing the base", share: 1, overtime: overtime, answers.episodes).joined())
+            before = try await startAnswers(answers, to: played.map(\.problem))
         }
         try improved.family.verifier.confirm()
         return Measurement(
@@ -111,6 +111,17 @@ struct FinalTest {
             unconstrained: finalist.isHeldToLabels ? blocks.flatMap(\.unconstrained) : nil,
             unscorable: played.filter { $0.verdict.reward == nil }.map(\.verdict.feedback),
             answers: (answered + heldOut).reduce(into: [:]) { $0[$1.episode.problem.id] = $1.answer })
+    }
+
+    /// The start's answers to the first of the problems: those that are known, and more as the budget allows.
+    private func startAnswers(_ start: GreedyAnswers, to problems: [Problem]) async throws -> [Episode] {
+        let known: [Problem.ID: Episode] = conditions.knownOfStart.reduce(into: [:]) { $0[$1.problem.id] = $1 }
+        let first: [Episode] = problems.prefix { known[$0.id] != nil }.compactMap { known[$0.id] }
+        let needsMore = first.count < Self.pairedRows
+        let further = try await inBlocks(
+            Array(problems.dropFirst(first.count)), "testing the base", share: 1, isRequired: needsMore,
+            overtime: needsMore ? conditions.overtime : 0, start.episodes)
+        return first + further.flatMap(\.self)
     }
 
     /// The answers to held-out rows that calibration and `--sure` need: those that are known, and more as the budget allows.

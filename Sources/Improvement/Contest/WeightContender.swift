@@ -32,6 +32,8 @@ final class WeightContender: LastContender {
     private var testTime = (deadline: 0.0, seconds: 0.0)
     /// The result of `startAsItAnswers`, unless a predictor is the start.
     private var ownStart: GreedyAnswers?
+    /// The start's answers to test rows in the store; nil unless they are kept.
+    private var storedStart: StoredAnswers?
 
     /// The share of the time limit for all evaluation; the test gets whatever the gates have left of it.
     private static let evaluationShare = 0.19
@@ -154,16 +156,35 @@ final class WeightContender: LastContender {
         planner.continues = open.start != nil
         planner.endsLoops = mayLoop
         planner.overrides = model.overrides
-        if let runID = runID ?? open.start?.run?.id { try await storedAnswers(of: runID).recall() }
+        for stored in try await storedAnswers() { try await stored.recall(into: evaluations) }
         try await judgeTrial()
         return try await open.runStages(plan: nextStage, run: run)
     }
 
-    /// The held-out answers of a run's final weights, as they are kept for a resumption and for `--from`.
-    private func storedAnswers(of runID: String) async throws -> StoredAnswers {
+    /// The answers of some weights as the store keeps them for later commands; nil if it keeps none.
+    private func storedAnswers(of weightsHash: String, penalty: Float) async throws -> StoredAnswers? {
         try await StoredAnswers(
-            of: try open.store.run(named: runID), in: open.store, by: model.trained.policy, on: open.task,
-            penalties: mayLoop ? [0, PenaltyChoice.candidate] : [0], cache: evaluations, notify: environment.notify)
+            of: weightsHash, penalty: penalty, by: model.trained.policy, on: open.task, in: open.store, notify: environment.notify)
+    }
+
+    /// The stored answers of the start and of the best weights so far, with each frequency penalty that is tried.
+    private func storedAnswers() async throws -> [StoredAnswers] {
+        var hashes: Set<String> = [model.base.weightsHash]
+        if let runID { hashes.insert(try open.store.run(runID).weightsHash) }
+        let penalties: [Float] = mayLoop ? [0, PenaltyChoice.candidate] : [0]
+        var all: [StoredAnswers] = []
+        for hash in hashes.sorted() {
+            for penalty in penalties {
+                if let stored = try await storedAnswers(of: hash, penalty: penalty) { all.append(stored) }
+            }
+        }
+        return all
+    }
+
+    /// Keeps the answers to held-out rows beside the best run so far.
+    private func saveAnswers() async throws {
+        guard let runID else { return }
+        for stored in try await storedAnswers() { try stored.save(from: evaluations, beside: runID) }
     }
 
     // MARK: Stages
@@ -258,7 +279,7 @@ final class WeightContender: LastContender {
             secondsPerSequence: (earlier + summary.seconds[.train]) / Double(sequences))
         try folder.removeCheckpoints()
         try await judgeTrial()
-        try await storedAnswers(of: self.runID ?? runID).save()
+        try await saveAnswers()
     }
 
     // MARK: The test
@@ -310,17 +331,21 @@ final class WeightContender: LastContender {
             start = .interleaved(predictors.answers(of: earlier))
         } else if ownStart != nil || winner.identity != model.base.weightsHash {
             start = restoredStart(answering: ownStart ?? trained, penalty: startPenalty)
+            if ownStart == nil { storedStart = try await storedAnswers(of: model.base.weightsHash, penalty: startPenalty ?? 0) }
         }
         // The test takes long, and may be interrupted.
-        try await storedAnswers(of: runID).save()
+        try await saveAnswers()
+        let known: [Episode] = try await storedStart?.recall(.sealed) ?? []
+        if !known.isEmpty { environment.notify("Reusing \(counted(known.count, "response")) that the base has given to test rows before.") }
         return FinalTest.Conditions(
             start: start, budget: .time(open.watch, deadline: deadline),
-            overtime: max(0, min(Self.tolerance * limit, (1 + Self.tolerance) * limit - deadline)))
+            overtime: max(0, min(Self.tolerance * limit, (1 + Self.tolerance) * limit - deadline)), knownOfStart: known)
     }
 
     func complete(_ result: inout ImprovementResult, of measured: FinalTest.Measurement) async throws {
         // The calibration has added further answers.
-        try await storedAnswers(of: result.runID).save()
+        try await saveAnswers()
+        try storedStart?.save(measured.before, beside: result.runID)
         result.frequencyPenalty = penalty.map { Double($0) }
         let computed = PrecisionInForce(of: model.trained.policy)
         result.precision = computed?.precision.rawValue
