@@ -10,12 +10,15 @@ struct Baselines {
     private(set) var responders: [(name: String, respond: (Job.Row) -> String)] = []
     /// The names of those that learn nothing, and only repeat or follow a fixed rule.
     var trivial: [String] { responders.map(\.name).filter { !$0.hasPrefix(Self.linearName) } }
+    /// The baseline that ignores the row; nil if the job has none.
+    var commonestAnswer: ((Job.Row) -> String)? { responders.first { $0.name == Self.commonestName }?.respond }
     /// Training rows whose label a classifier that has not seen them confidently contradicts.
     private(set) var suspects: [ImprovementResult.Row] = []
 
     /// The most rows that a baseline is fitted to for each second of the time limit, and at all.
     private static let rowsPerSecond = 100.0, mostRows = 30_000.0
     private static let folds = 3
+    private static let commonestName = "commonest answer"
     private static let linearName = "linear model on words"
 
     /// The baselines of a job whose time limit is `limit` seconds.
@@ -32,7 +35,7 @@ struct Baselines {
         }
         let commonest = Dictionary(grouping: all, by: \.reference).values.max { ($0.count, $1[0].line) < ($1.count, $0[0].line) }?[0]
             .response
-        responders = [("commonest answer", { _ in commonest ?? "" })]
+        responders = [(Self.commonestName, { _ in commonest ?? "" })]
         // The other baselines read only text, so images alone leave them nothing to tell rows apart by.
         if job.header.hasImages, Set(rows.map { $0.prompt.withoutImages }).count == 1 { return }
         if job.header.kind == .labels {

@@ -43,12 +43,7 @@ struct ErrorAnalysis {
             after: scoring.score(isChanged ? "improved model" : "unchanged model", of: answers),
             before: scoring.score(startName, of: pairs.map(\.before), improved: pairs.map(\.after)))
         for (name, respond) in baselines.responders {
-            var own: [JobScoring.Answer] = []
-            for problem in judged.map(\.problem) {
-                let response = job.row(of: problem).map(respond) ?? ""
-                let verdict = await job.verifier.verdict(on: response, for: problem)
-                own.append(scoring.answer(response, to: problem, isRight: verdict.isCorrect))
-            }
+            let own = await scoring.answers(by: respond, to: judged.map(\.problem), of: job)
             // A second model of the winner's own kind would differ from it only by chance.
             result.baselines.append(scoring.score(name, of: name == winner.name ? answers : own, improved: answers))
         }

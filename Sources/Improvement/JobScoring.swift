@@ -31,6 +31,17 @@ struct JobScoring {
         Answer(problem: episode.problem, isRight: episode.verdict.isCorrect, statistics: measures.map { $0.statistics(ofApplied: episode) })
     }
 
+    /// The judged responses of a baseline to some problems of a job.
+    func answers(by respond: (Job.Row) -> String, to problems: [Problem], of job: JobTask) async -> [Answer] {
+        var answers: [Answer] = []
+        for problem in problems {
+            let response = job.row(of: problem).map(respond) ?? ""
+            let verdict = await job.verifier.verdict(on: response, for: problem)
+            answers.append(answer(response, to: problem, isRight: verdict.isCorrect))
+        }
+        return answers
+    }
+
     /// The score of some answers; `improved` holds the improved model's on the same rows.
     func score(_ name: String, of answers: [Answer], improved: [Answer]? = nil) -> ImprovementResult.Score {
         var score = ImprovementResult.Score(name, right: answers.map(\.isRight), improved: improved?.map(\.isRight))
@@ -45,6 +56,14 @@ struct JobScoring {
     func value(of episodes: [Episode]) -> Double {
         guard let primary else { return Double(episodes.count(where: \.verdict.isCorrect)) / Double(max(1, episodes.count)) }
         return primary.value(of: primary.statistics(ofEpisodes: episodes))
+    }
+
+    /// The same value of a baseline's answers.
+    func value(ofAnswers answers: [Answer]) -> Double {
+        guard let index = measures.firstIndex(where: { $0.key == primary?.key }) else {
+            return Double(answers.count(where: \.isRight)) / Double(max(1, answers.count))
+        }
+        return measures[index].value(of: answers.map { $0.statistics[index] })
     }
 
     /// Such a value for people, as `chrF 41.2` or `93.0 %`.

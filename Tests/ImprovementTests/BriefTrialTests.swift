@@ -4,6 +4,7 @@ import Foundation
 import Reports
 import RunStore
 import TaskLibrary
+import TestSupport
 import Testing
 
 @testable import Improvement
@@ -39,11 +40,33 @@ struct BriefTrialTests {
 
     @Test("lets a model go on that is level, or can close its gap")
     func rule() {
-        #expect(BriefTrial.isCatchingUp(start: 0.9, reached: 0.9, predictor: 0.8, pValue: 0.001))
-        #expect(BriefTrial.isCatchingUp(start: 0.8, reached: 0.8, predictor: 0.9, pValue: 0.2))
-        #expect(BriefTrial.isCatchingUp(start: 0.3, reached: 0.7, predictor: 0.9, pValue: 0.001))
-        #expect(!BriefTrial.isCatchingUp(start: 0, reached: 0.5, predictor: 0.97, pValue: 0.001))
-        #expect(!BriefTrial.isCatchingUp(start: 0.2, reached: 0.3, predictor: 0.5, pValue: 0.001))
+        #expect(BriefTrial.isCatchingUp(start: 0.9, reached: 0.9, predictor: 0.8, standardError: 0.02))
+        #expect(BriefTrial.isCatchingUp(start: 0.8, reached: 0.8, predictor: 0.85, standardError: 0.06))
+        #expect(BriefTrial.isCatchingUp(start: 0.3, reached: 0.7, predictor: 0.9, standardError: 0.02))
+        #expect(!BriefTrial.isCatchingUp(start: 0, reached: 0.5, predictor: 0.97, standardError: 0.02))
+        #expect(!BriefTrial.isCatchingUp(start: 0.2, reached: 0.3, predictor: 0.5, standardError: 0.02))
+        // Nine points on 40 rows are not significant, but more than the model has gained.
+        #expect(!BriefTrial.isCatchingUp(start: 0.35, reached: 0.37, predictor: 0.46, standardError: 0.06))
+    }
+
+    @Test("counts the gain from the commonest answer, unless the base is better", arguments: [JobKind.labels, .labelSets])
+    func start(kind: JobKind) async throws {
+        let answers: (rare: String, common: String) = kind == .labels ? (#""b""#, #""a""#) : (#"["b"]"#, #"["a", "c"]"#)
+        let rows = (0..<200).map { (row: Int) -> String in
+            #"{"text": "row \#(row)", "label": \#(row % 4 == 0 ? answers.rare : answers.common)}"#
+        }
+        let prepared = try await Scratch().job("rows.jsonl", rows) { $0.kind = kind }
+        let verifier: any RowVerifier = kind == .labels ? LabelVerifier() : LabelSetVerifier()
+        let task = JobTask(prepared.job, verifier: verifier)
+        let problems = try GreedyAnswers(family: task, policy: ScriptedPolicy()).problems(.heldOut, atMost: 40)
+        let baselines = Baselines(of: prepared.job, files: prepared.files, within: 60, clock: TickingClock())
+        let common = Double(problems.count { task.row(of: $0)?.response?.contains("a") == true })
+        let rare = Double(problems.count) - common
+        // For sets, the measure is the micro F1: a common row has two labels right, and a rare one has three wrong or missing.
+        let expected: Double = kind == .labels ? common / (common + rare) : 4 * common / (4 * common + 3 * rare)
+        let start = await BriefTrial.start(base: 0, on: problems, of: task, baselines: baselines)
+        #expect(rare > 0 && abs(start - expected) < 1e-9)
+        #expect(await BriefTrial.start(base: 0.99, on: problems, of: task, baselines: baselines) == 0.99)
     }
 
     @Test("ends the improvement of a model that is far behind, and else is followed by the rest", arguments: [nil, true] as [Bool?])

@@ -1,6 +1,7 @@
 import Autodidact
 import Reports
 import Systems
+import TaskLibrary
 
 /// The first part of the language model's first stage, which shows whether it can catch up with a predictor.
 ///
@@ -48,11 +49,20 @@ struct BriefTrial: Sendable, Hashable, Codable {
         return rest
     }
 
-    /// Whether the language model is level within the noise, or may close its gap; the values are of a measure whose best is 1.
+    /// Whether the language model is within one standard error, or may close its gap; the values are of a measure whose best is 1.
     ///
     /// At best, it gains as much again as it has since `start`, and its errors fall in proportion to its time.
-    static func isCatchingUp(start: Double, reached: Double, predictor: Double, pValue: Double) -> Bool {
-        if reached >= predictor || pValue >= 0.05 { return true }
+    static func isCatchingUp(start: Double, reached: Double, predictor: Double, standardError: Double) -> Bool {
+        if reached + standardError >= predictor { return true }
         return min(2 * reached - start, 1 - share * (1 - reached)) >= predictor
+    }
+
+    /// The value from which the language model's gain in its trial counts, on the rows of a duel.
+    ///
+    /// It learns the commonest answer in its first steps, and that part of its gain will not be repeated.
+    static func start(base: Double, on problems: [Problem], of job: JobTask, baselines: Baselines) async -> Double {
+        guard let commonest = baselines.commonestAnswer else { return base }
+        let scoring = JobScoring(job.job.header)
+        return max(base, scoring.value(ofAnswers: await scoring.answers(by: commonest, to: problems, of: job)))
     }
 }

@@ -227,8 +227,10 @@ final class WeightContender: LastContender {
             let answers = trained.policy is EmbeddedPolicy ? kept : trained
             let duel = try await Duel(answers, known: kept.known, against: leader, seconds: trial.seconds / 4, cache: evaluations, in: open)
             let (reached, target) = (duel.scoring.value(of: duel.challenger), duel.scoring.value(of: duel.leader))
-            isCatchingUp = BriefTrial.isCatchingUp(
-                start: stage.measured?.before ?? stage.before, reached: reached, predictor: target, pValue: duel.comparison.pValue)
+            let start = await BriefTrial.start(
+                base: stage.measured?.before ?? stage.before, on: duel.challenger.map(\.problem), of: open.job, baselines: open.baselines())
+            let error = duel.scoring.standardError(of: duel.challenger, against: duel.leader)
+            isCatchingUp = BriefTrial.isCatchingUp(start: start, reached: reached, predictor: target, standardError: error)
             environment.notify(
                 "After a brief trial, the language model has \(duel.scoring.text(of: reached)) and the \(leader.name) "
                     + "\(duel.scoring.text(of: target)) on \(counted(duel.challenger.count, "held-out row")), "
