@@ -294,7 +294,6 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
 COMPARISONS: list[Race | Trial] = [
     *(Race("earlier", cores=cores) for cores in (1, CORES)),
     *(Race("screen-cache-loops", OTHERS, cores) for cores in (1, CORES)),
-    Race("plain", cores=CORES),
     reseeded(replace(trial("puzzles", "grpo", 3e-5), label="earlier")),
 ]
 
