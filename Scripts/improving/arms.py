@@ -17,8 +17,12 @@ GIVEN = "given"
 TAUGHT = "taught"
 ALL = "all"
 ARMS = (GIVEN, TAUGHT, ALL)
+# An arm without `improve`: fine-tuning on all given answers, for the number of epochs that is best on validation rows.
+TUNED = "tuned"
 AGENT = Path(__file__).resolve().parents[2] / "Examples/DatabaseAgent"
 VALIDATION_ROWS = 1000
+# The file from which the arm `tuned` draws its validation rows. It is for scoring alone, and has the hidden answers.
+UNSOLVED = "unsolved.jsonl"
 
 
 @dataclass(frozen=True)
@@ -46,8 +50,16 @@ class Setting:
             test = self.test_goals(goals(test, database), database)
         train, test = self.prepared(train, database), self.prepared(test, database)
         given, others = self.drawn(train, random.Random(seed), database)
-        write_rows(folder / self.job.train, {GIVEN: given, TAUGHT: given + others, ALL: train}[arm])
+        write_rows(folder / self.job.train, {GIVEN: given, TAUGHT: given + others, TUNED: given + others, ALL: train}[arm])
         write_rows(folder / self.job.test, test)
+        if arm == TUNED:
+            known = {row["question"] for row in given}
+            write_rows(folder / UNSOLVED, [row for row in train if row["question"] not in known])
+
+    @property
+    def has_tuned_arm(self) -> bool:
+        """Whether the rows without an answer have a result, by which a model that learns all given answers can be validated."""
+        return self.job.kind in ("sums", "queries")
 
     def prepared(self, rows: list[Row], database: Path) -> list[Row]:
         """The rows with the columns that all arms get."""

@@ -20,6 +20,7 @@ ENGLISH = ("sentence-transformers/all-MiniLM-L6-v2", "intfloat/e5-small-v2", "se
 # The training of a stage of `improve`, without a clock or a gate.
 STAGE = """adapter.rank=16 adapter.alpha=32 precision=fastest training.sharesPrefixes=true generations=1 gate.enabled=false
 retention.tasks= evaluation.problems=16 evaluation.sealedProblems=0 evaluation.samplesPerProblem=1""".split()
+FIRST_STAGE_BATCH = 8
 # Spaces, and punctuation that is not between two digits.
 IGNORED = re.compile(r"""\s|(?<!\d)[.,;:!?"'`]|[.,;:!?"'`](?!\d)""")
 
@@ -119,7 +120,7 @@ JOBS = {
 
 def first_stage(steps: int) -> list[str]:
     """The settings of `sft` in the first stage of `improve`."""
-    return [*STAGE, "recipe.learningRate=0.002", "recipe.sequencesPerStep=8", f"recipe.steps={steps}"]
+    return [*STAGE, "recipe.learningRate=0.002", f"recipe.sequencesPerStep={FIRST_STAGE_BATCH}", f"recipe.steps={steps}"]
 
 
 def read_rows(path: Path) -> list[Row]:

@@ -85,13 +85,17 @@ class Measurement:
     def improved(self) -> Row:
         return self.autodidact(f"{OURS}/improve", self.arguments())
 
-    def responses(self, model: str) -> list[str]:
-        """The responses of `apply` to the test rows, which it gets without their answers."""
-        asked = self.folder / OURS / "test.jsonl"
-        answered = self.folder / OURS / f"{model}.jsonl"
-        write_rows(asked, self.job.questions(self.rows))
-        self.autodidact(f"{OURS}/apply-{model}", ["apply", model, str(asked), "--output", str(answered)])
+    def applied(self, model: str, rows: list[Row], name: str, *options: str) -> list[str]:
+        """The responses of `apply` to some rows, which it gets without their answers; they are kept under this name."""
+        asked = self.folder / OURS / "asked.jsonl"
+        answered = self.folder / OURS / f"{name}.jsonl"
+        write_rows(asked, self.job.questions(rows))
+        self.autodidact(f"{OURS}/apply-{name}", ["apply", model, str(asked), "--output", str(answered), *options])
         return responses_in(answered)
+
+    def responses(self, model: str) -> list[str]:
+        """The responses to the test rows."""
+        return self.applied(model, self.rows, model)
 
     def run(self) -> None:
         if self.begins(OURS):
