@@ -10,7 +10,9 @@ struct StoredAnswers {
     private let kept: KeptResponses
     private let store: RunStore
 
-    /// Nil if responses are not kept. The policy only encodes and decodes, so it may hold other weights.
+    /// Nil if responses are not kept.
+    ///
+    /// The policy only encodes and decodes, so it may hold other weights.
     init?(
         of weightsHash: String, penalty: Float, by policy: any Policy, on task: OpenedTask, in store: RunStore,
         notify: @escaping (String) -> Void
