@@ -204,6 +204,8 @@ class Trial:
     recipe: str | None = None
     changes: str = ""
     seed: int = 1
+    # The number of training rows to keep; None for all.
+    problems: int | None = None
 
     @property
     def name(self) -> str:
@@ -214,6 +216,8 @@ class Trial:
         store = ["--store", str(folder / "store")]
         base = SETTINGS[self.setting].model
         figures: Row = {}
+        if self.problems:
+            write_rows(train, read_rows(train)[: self.problems])
         if self.recipe:
             run = trained(bench, self.setting, train, self.recipe, self.changes, self.seed)
             figures = {"recipe": self.recipe, "changes": self.changes, "seed": self.seed}
@@ -290,6 +294,10 @@ def trial(setting: str, method: str, rate: float, responses: int = 640) -> Trial
     return Trial(setting, label, recipe, f"steps={responses // RESPONSES_PER_STEP} {changes} learningRate={written}")
 
 
+# `practice` skips a problem only when it meets it again, so these trials have few problems.
+SKIPPING = replace(trial("puzzles", "pairs", 3e-5), label="few-problems", problems=40)
+NO_SKIPPING = replace(SKIPPING, label="few-problems-no-skips", changes=f"{SKIPPING.changes} skips=false")
+
 # These run only by name, since those with `earlier` in theirs need the program of commit b54e6733, which has no shortcuts.
 COMPARISONS: list[Race | Trial] = [
     *(Race("earlier", cores=cores) for cores in (1, CORES)),
@@ -311,6 +319,8 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *with_seeds(others_trial("screen-cache-loops", steps=20), seeds=3),
     *with_seeds(others_trial("screen-cache-loops-320", steps=10), seeds=3),
     *with_seeds(trial("puzzles", "grpo", 3e-5), seeds=4)[1:],
+    *with_seeds(SKIPPING),
+    *with_seeds(NO_SKIPPING),
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
     *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),

@@ -82,6 +82,15 @@ struct PracticeTests {
         #expect(mixed > 20 && practised.lessons.count == 2 * mixed && practised.batches.count == 3, "\(practised.batches)")
     }
 
+    @Test("visits all problems equally often if it skips none")
+    func notSkipping() async throws {
+        let practised = try await practise(["easy", "hopeless", "mixed"], { ($0.steps, $0.skips) = (40, false) }) { prompt, _, member in
+            prompt == "easy" || prompt == "mixed" && member == 0 ? "1" : "7"
+        }
+        // A hopeless problem is sampled in two batches at each visit.
+        #expect(practised.batches == ["easy": 10, "hopeless": 20, "mixed": 10])
+    }
+
     @Test("learns an earlier success again if it remembers", arguments: [(true, 4), (false, 2)])
     func store(remembers: Bool, lessons: Int) async throws {
         let practised = try await practise(["lucky"], { ($0.steps, $0.remembers) = (3, remembers) }) { _, batch, member in

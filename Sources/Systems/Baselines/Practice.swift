@@ -32,6 +32,7 @@ package struct Practice: Recipe {
         @Setting(.temperature) package var temperature: Float = 1
         @Setting("weight of the worse response; 0 = learn only the better one", 0...10) package var negativeWeight = 1.0
         @Setting("whether a problem's last right response is learned again if no new one is right") package var remembers = true
+        @Setting("whether a problem that gave no pair is skipped at its next 1, 3, 7 or 15 visits") package var skips = true
         @Setting(.sequencesPerStep) package var sequencesPerStep = 8
         @Setting(.learningRate) package var learningRate: Float = 3e-5
         @Setting(.warmUpSteps) package var warmUpSteps = 1
@@ -53,7 +54,7 @@ package struct Practice: Recipe {
     }
 
     package func improve(in workshop: Workshop) async throws {
-        var queue = PracticeQueue(mostSamples: settings.samplesPerProblem, remembers: settings.remembers)
+        var queue = PracticeQueue(mostSamples: settings.samplesPerProblem, remembers: settings.remembers, skips: settings.skips)
         let options = workshop.sampling(temperature: settings.temperature)
         try await workshop.fineTune(by: settings.plan, objective: PolicyGradient(normalization: .tokens)) { _ in
             let problems = try await queue.next(settings.problemsPerStep, from: workshop)
@@ -84,12 +85,15 @@ private struct PracticeQueue {
 
     private let mostSamples: Int
     private let remembers: Bool
+    private let skips: Bool
     /// The problems that have no pair yet, with their responses so far.
     private var open: [(problem: Problem, episodes_G: [Episode])] = []
     private var histories: [Problem.ID: History] = [:]
     private var finished = 0, paired = 0
 
-    init(mostSamples: Int, remembers: Bool) { (self.mostSamples, self.remembers) = (mostSamples, remembers) }
+    init(mostSamples: Int, remembers: Bool, skips: Bool) {
+        (self.mostSamples, self.remembers, self.skips) = (mostSamples, remembers, skips)
+    }
 
     /// The share of the finished visits whose own responses gave a pair; nil if none is finished.
     var pairedShare: Double? { finished == 0 ? nil : Double(paired) / Double(finished) }
@@ -129,7 +133,7 @@ private struct PracticeQueue {
         if isSolved && remembers { history.success = best }
         let lesson = (isSolved ? nil : Self.pair(history.success, worst)) ?? pair
         history.fruitless = lesson == nil ? history.fruitless + 1 : 0
-        history.skips = (1 << min(history.fruitless, 4)) - 1
+        history.skips = skips ? (1 << min(history.fruitless, 4)) - 1 : 0
         histories[problem.id] = history
         return lesson
     }
