@@ -311,7 +311,12 @@ public struct EvalRequest: Sendable, Hashable, Codable {
             if let answers { policy.keep(answers) }
             subjects.append(.languageModel(policy))
         }
-        if let computed = subjects.compactMap(\.measured).compactMap({ PrecisionInForce(of: $0.policy) }).first, computed != .exact {
+        let precisions = subjects.compactMap(\.measured).compactMap { PrecisionInForce(of: $0.policy) }
+        if precisions.count == 2, precisions[0] != precisions[1] {
+            host.environment.notify(
+                "note: measuring the first model at precision \(precisions[0]) and the second at \(precisions[1]); "
+                    + "--precision sets one for both")
+        } else if let computed = precisions.first, computed != .exact {
             let isTested = precision == nil && computed.precision != .exact
             let reason = isTested ? ", since the \(adapter == nil ? "run" : "adapter") was tested at \(computed.precision.rawValue)" : ""
             host.environment.notify("note: measuring at precision \(computed)\(reason)")

@@ -70,7 +70,8 @@ struct PreparedEvaluation: Sendable {
         var (measurements, settings) = ([AccuracyMeasurement](), settings)
         for place in subjects.indices {
             let measurement = try await measure(subjectAt: place, settings: settings)
-            if let note = measurement.note { environment.notify(note) }
+            let owner = subjects.count > 1 ? "for \(shortNames(names)[place]), " : ""
+            for note in measurement.notes { environment.notify("note: " + owner + note) }
             if let failure = measurement.failure, subjects.count > 1 { throw failure }
             measurements.append(measurement)
             // Two models are compared on the same problems.
