@@ -29,6 +29,16 @@ WORK = [
     ("peak_rss_mb/64", "peak memory of GRPO with an adapter, 64 completions", "TRL", "MB"),
     ("peak_rss_mb/256", "peak memory of GRPO, 256 completions", "TRL", "MB"),
 ]
+# The figures of `bench --shortcuts` have the work's name and the shortcut's, and meet the peer's figure for that work.
+PEER_KEYS = {}
+for work, batch, title, peer in (
+    ("adapter_train", 8, "training an adapter, 8 × 256 tokens", "PEFT"),
+    ("sample", 32, "sampling 32 tokens, batch 32", "transformers"),
+    ("long_sample", 32, "sampling 240 tokens, batch 32", "transformers"),
+):
+    for shortcut in ("plain", "tolerance", "screen", "cache", "8bit"):
+        WORK.append((f"{work}_{shortcut}/{batch}", f"{title}: {shortcut}", peer, "tokens/s"))
+        PEER_KEYS[f"{work}_{shortcut}/{batch}"] = f"{work}_tokens_per_s/{batch}"
 
 
 def text(value, unit):
@@ -57,7 +67,7 @@ print("| work | model | Autodidact | peer | | ratio | n |")
 print("|---|---|---|---|---|---|---|")
 for key, name, peer, unit in WORK:
     for model in models:
-        our_rounds, their_rounds = best_of_rounds(model, "ours", key, unit), best_of_rounds(model, peer, key, unit)
+        our_rounds, their_rounds = best_of_rounds(model, "ours", key, unit), best_of_rounds(model, peer, PEER_KEYS.get(key, key), unit)
         rounds = [number for number in our_rounds if number in their_rounds]
         if not rounds:
             continue

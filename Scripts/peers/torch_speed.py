@@ -1,15 +1,16 @@
 """Speed of PyTorch and transformers on a model directory, as one JSON object of values and of the settings that gave them.
 
 usage: torch_speed.py train|sample FOLDER THREADS fp32|bf16
-       torch_speed.py sample-large FOLDER THREADS BATCH…
+       torch_speed.py sample-large|sample-long FOLDER THREADS BATCH…
        torch_speed.py adapter FOLDER THREADS
 
 train: forward, backward and AdamW on 64 sequences of 64 tokens, the median of 7 steps after 3, and the peak of resident memory.
 sample: generate() of 64 new tokens after 16, for batches of 64 and 512, the best of 3.
 sample-large: the same of 32 new tokens, in the faster precision for each batch; the best of 3, or of fewer once 5 seconds have passed.
+sample-long: as sample-large, but of 240 new tokens.
 adapter: forward, backward and AdamW of an adapter of PEFT on 8 sequences of 256 tokens, in the faster precision, and the peak of memory.
 The gradient is accumulated over micro-batches. The fastest of them stands for all, and none begins once 10 seconds have passed.
-sample-large and adapter are timed with an allocator that keeps freed memory; the peak is that of a micro-batch before.
+These last three are timed with an allocator that keeps freed memory; the peak is that of a micro-batch before.
 """
 import json
 import resource
@@ -91,10 +92,10 @@ elif work == "adapter":
         total = 8 // micro * best_seconds(lambda: backward(model, tokens, precision), 8 // micro, 10) + seconds(optimizer.step)
     report("adapter_train_tokens_per_s/8", 8 * 256 / total, setting)
 else:
-    is_large = work == "sample-large"
+    is_large = work != "sample"
     if is_large:
         keep_freed_memory()
-    new, model = 32 if is_large else 64, None
+    new, model = {"sample": 64, "sample-large": 32, "sample-long": 240}[work], None
     for batch in map(int, sys.argv[4:]) if is_large else (64, 512):
         precision = fastest(folder, batch, trains=False) if is_large else sys.argv[4]
         if model is None or model.dtype != TYPES[precision]:
@@ -109,5 +110,6 @@ else:
                 )
 
         generate(prompt[:1, :2], 2)
-        report(f"sample_tokens_per_s/{batch}", batch * new / best_seconds(generate, 3, 5 if is_large else float("inf")), precision)
+        name = "long_sample_tokens_per_s" if work == "sample-long" else "sample_tokens_per_s"
+        report(f"{name}/{batch}", batch * new / best_seconds(generate, 3, 5 if is_large else float("inf")), precision)
 print(json.dumps({"values": values, "settings": settings}))

@@ -13,6 +13,8 @@ struct Bench {
     let cores: Cores
     /// The batch sizes of training and sampling; nil for the usual ones.
     var batches: [Int]?
+    /// Whether the work `adapter` compares the shortcuts of practice.
+    var comparesShortcuts = false
     private let key = SeedTree(root: 0)("bench")
 
     /// Reports each figure of one kind of work as soon as it is known; training and GRPO also report their peak memory.
@@ -29,6 +31,7 @@ struct Bench {
             for sequences in batches ?? (model.isLarge ? [1, 32, 128, 256] : [1, 32, 64, 512]) {
                 try report(try await Cancellation.heeding { sampling(sequences: sequences, prompt: 16, new: model.isLarge ? 32 : 64) })
             }
+        case .adapter where comparesShortcuts: try await ShortcutsBench(bench: self).measure(report: report)
         case .adapter:
             for sequences in batches ?? [32] {
                 try report(try await Cancellation.heeding { training(sequences: sequences, length: 256, adapter: adapter()) })
@@ -60,16 +63,19 @@ struct Bench {
     /// Forward, backward and an AdamW step on random tokens, of an adapter if one is given.
     func trainingStep(sequences: Int, length: Int, adapter: LowRankAdapter?) -> () -> Void {
         let trainer = Trainer(model.directory.transformer, adapter: adapter, cores: cores)
-        let batch = model.sequences(sequences, length: length, key: key("train")).map {
-            ScoringSequence(context: [$0[0]], targets: Array($0.dropFirst()))
-        }
-        let scale = -1 / Float(sequences * (length - 1))
+        return trainingStep(by: trainer, on: model.sequences(sequences, length: length, key: key("train")), learningRate: 1e-4)
+    }
+
+    /// Forward, backward and an AdamW step on given tokens.
+    func trainingStep(by trainer: Trainer, on sequences: [[Int32]], learningRate: Float) -> () -> Void {
+        let batch = sequences.map { ScoringSequence(context: [$0[0]], targets: Array($0.dropFirst())) }
+        let scale = -1 / Float(batch.reduce(0) { $0 + $1.targets.count })
         return {
             // How many rounds there will be depends on how long the first takes.
-            let round = LongWork("a round of training, batch \(sequences)", of: sequences, "sequences")
+            let round = LongWork("a round of training, batch \(batch.count)", of: batch.count, "sequences")
             defer { round.end() }
             _ = trainer.accumulateApart(batch) { _, logprobs in logprobs.map { $0.map { _ in scale } } }
-            _ = trainer.step(AdamW.Settings(learningRate: 1e-4))
+            _ = trainer.step(AdamW.Settings(learningRate: learningRate))
         }
     }
 
@@ -90,18 +96,24 @@ struct Bench {
 
     /// Sampling of `new` tokens after each of some random prompts.
     func samplingRound(sequences: Int, prompt: Int, new: Int) -> () -> Void {
+        let prompts = model.sequences(sequences, length: prompt, key: key("prompts"))
+        let round = samplingRound(by: model.directory.transformer, prompts: prompts, new: new)
+        return { _ = round() }
+    }
+
+    /// Sampling of `new` tokens after each of the given prompts; a round returns the prompts with their continuations.
+    func samplingRound(by transformer: Transformer, prompts: [[Int32]], new: Int) -> () -> [[Int32]] {
         // With drafts the speed would depend on how repetitive the text is.
-        let sampler = Sampler(model.directory.transformer, adapter: nil, cores: cores, drafter: nil)
-        let requests = model.sequences(sequences, length: prompt, key: key("prompts")).enumerated().map { index, tokens in
-            ContinuationRequest(prompt: tokens, keys: [key("sample", index).key])
-        }
+        let sampler = Sampler(transformer, adapter: nil, cores: cores, drafter: nil)
+        let requests = prompts.enumerated().map { index, tokens in ContinuationRequest(prompt: tokens, keys: [key("sample", index).key]) }
         let rule = DrawRule(temperature: 1, topK: 0, topP: 1)
         return {
-            let round = LongWork("a round of sampling, batch \(sequences)", of: sequences, "sequences")
+            let round = LongWork("a round of sampling, batch \(prompts.count)", of: prompts.count, "sequences")
             defer { round.end() }
             // Every round has the same prompts, and is to read them.
             sampler.clearPrefixCache()
-            _ = sampler.sample(requests, rule: rule, maximumTokens: new, stopTokens: [])
+            let sampled = sampler.sample(requests, rule: rule, maximumTokens: new, stopTokens: [])
+            return zip(prompts, sampled).map { prompt, continuations in prompt + continuations.flatMap(\.tokens) }
         }
     }
 
@@ -191,7 +203,7 @@ struct Bench {
             "peak_rss_mb", batch: batch, length: length, value: ProcessMemory.peakMegabytes, unit: "MB", roofline: least, blas: least)
     }
 
-    private func line(
+    func line(
         _ name: String, batch: Int, length: Int, value: Double, unit: String, roofline: Double?, blas: Double?
     ) -> BenchMeasurement {
         BenchMeasurement(

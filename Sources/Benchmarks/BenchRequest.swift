@@ -22,6 +22,8 @@ public struct BenchRequest: Sendable, Hashable, Codable {
     public var precision: Precision?
     /// The batch sizes of `train`, `sample` or `adapter`, which then leaves its GRPO step out; nil for the usual ones.
     public var batches: [Int]?
+    /// Whether the work `adapter` compares the shortcuts of practice; nil, as in requests that earlier releases encoded, means false.
+    package var comparesShortcuts: Bool?
 
     /// The names of the synthetic models.
     public static let syntheticModels = BenchModel.sizes.map(\.name)
@@ -75,6 +77,12 @@ public struct BenchRequest: Sendable, Hashable, Codable {
         if let batch = batches?.first(where: { !Self.batchSizes.contains($0) }) {
             throw BadInput("--batch is \(batch); allowed: from 1 up to \(Self.batchSizes.upperBound)")
         }
+        if comparesShortcuts == true {
+            if model == nil || work != .adapter { throw BadInput("--shortcuts is for --model with --work adapter") }
+            if batches != nil || uses8BitWeights {
+                throw BadInput("--shortcuts chooses batches and weights itself; leave --batch and --weights out")
+            }
+        }
         guard model != nil || only != nil else { return }
         if work == .scaling { throw BadInput("--work scaling measures models of its own; leave --model and --only out") }
         if work == .sandbox { throw BadInput("--work sandbox measures no model; leave --model and --only out") }
@@ -93,7 +101,7 @@ public struct BenchRequest: Sendable, Hashable, Codable {
             for model in asked.isEmpty ? [] : try benched(own, weights: asked.contains(where: \.changesWeights) ? .changing : frozen) {
                 let computed = PrecisionInForce(model.directory), precision = computed == .exact ? "" : " at precision \(computed)"
                 environment.notify("measuring \(model.name) on \(counted(environment.cores.count, "core"))\(precision)")
-                let bench = Bench(model: model, cores: environment.cores, batches: batches)
+                let bench = Bench(model: model, cores: environment.cores, batches: batches, comparesShortcuts: comparesShortcuts == true)
                 for kind in asked {
                     try await bench.measure(kind) { measurement in
                         var figure = measurement
@@ -159,7 +167,8 @@ public struct BenchMeasurement: Encodable, Sendable {
     /// The names are `train_tokens_per_s`, `sample_tokens_per_s` (at batch 1, 32, 64 and 512), `grpo_step_s`, `encode_mb_per_s`,
     /// `sgemm_gflops`, `memory_gb_per_s` and `peak_rss_mb` (of training and of GRPO steps). `sandbox_programs_per_s` counts short
     /// programs judged in sandboxes of their own, `batch` at once; it is not measured with `--only` or `--model`. `--work cores` gives
-    /// `adapter_train`, `prefill` and `sample`, each with the endings `_speedup` and `_parallelism`.
+    /// `adapter_train`, `prefill` and `sample`, each with the endings `_speedup` and `_parallelism`. `--shortcuts` gives
+    /// `sample`, `long_sample` and `adapter_train`, with endings such as `_plain` and `_8bit`.
     public let name: String
     /// The model's name.
     public let model: String
@@ -179,7 +188,7 @@ public struct BenchMeasurement: Encodable, Sendable {
     ///
     /// For sampling, memory bandwidth may be the tighter bound. For matrix products it is the speed of OpenBLAS, for bandwidth that of a
     /// core's own cache, and for peak memory the size of weights, gradients and optimiser state. It is nil for tokenizers,
-    /// sandboxes and parallelism; for a speed-up it is the number of cores.
+    /// sandboxes, shortcuts and parallelism; for a speed-up it is the number of cores.
     public let roofline: Double?
     /// The same with OpenBLAS's products.
     public let rooflineOpenBLAS: Double?

@@ -90,8 +90,30 @@ struct PrecisionTests {
         #expect(try await evaluation.run(environment: environment).summary.precision == "exact")
         evaluation.adapter = export.adapter
         #expect(try await evaluation.run(environment: environment).summary.precision == "fastest")
+        var comparison = EvalRequest(model: result.runID, task: TaskRequest("arithmetic"), problems: 2, samplesPerProblem: 1)
+        comparison.compare = "seedling"
+        _ = try await comparison.run(environment: environment.with(store))
+        #expect(notes.lines.withLock { $0 }.contains { $0.contains("first model at precision fastest") && $0.contains("second at exact") })
         evaluation.precision = .exact
         #expect(try await evaluation.run(environment: environment).summary.precision == "exact")
+    }
+
+    @Test("a benchmark times each shortcut for the work that it changes, and refuses options that it would ignore")
+    func shortcuts() async throws {
+        var request = BenchRequest(work: .adapter, model: "seedling")
+        request.comparesShortcuts = true
+        let figures = try await request.run(environment: environment)
+        func shortcuts(of work: String) -> [Substring] {
+            figures.map(\.name).filter { $0.hasPrefix(work) }.map { $0.dropFirst(work.count) }
+        }
+        #expect(shortcuts(of: "adapter_train_") == ["plain", "tolerance", "screen", "cache", "8bit"])
+        #expect(["sample_", "long_sample_"].allSatisfy { shortcuts(of: $0) == ["plain", "screen", "cache", "8bit"] })
+        #expect(figures.allSatisfy { $0.value > 0 && $0.roofline == nil })
+
+        request.batches = [4]
+        #expect(throws: BadInput.self) { try request.validate() }
+        (request.batches, request.work) = (nil, .sample)
+        #expect(throws: BadInput.self) { try request.validate() }
     }
 
     @Test("improve is exact on request, and if it trains all weights", arguments: [true, false])

@@ -25,6 +25,9 @@ struct BenchCommand: AsyncParsableCommand {
             "Measure --work train, sample or adapter at this batch size; repeat the option for more.", valueName: "sequences"))
     var batch: [Int] = []
 
+    @Flag(help: "With --model and --work adapter, time sampling and training with each of the settings for faster practice.")
+    var shortcuts = false
+
     @OptionGroup var precision: PrecisionOptions
 
     @OptionGroup(title: "Locations") var models: ModelsOptions
@@ -36,6 +39,7 @@ struct BenchCommand: AsyncParsableCommand {
         var request = BenchRequest(work: work, model: model, only: only)
         (request.uses8BitWeights, request.precision) = (precision.uses8BitWeights, precision.products)
         request.batches = batch.isEmpty ? nil : batch
+        request.comparesShortcuts = shortcuts
         return request
     }
 
