@@ -3,9 +3,11 @@
 import json
 import os
 import shutil
+import sqlite3
 import subprocess
 import sys
 import time
+from contextlib import closing
 from dataclasses import dataclass, replace
 from pathlib import Path
 from typing import Protocol
@@ -138,6 +140,13 @@ def trained(bench: Bench, setting: str, train: Path, recipe: str, changes: str, 
     return bench.call(setting, "run", recipe, *options, "--set", *settings, cores=cores)
 
 
+def yield_of_practice(store: Path) -> Row:
+    """The responses that the only generation in a store has sampled, and the mean number of pairs that a batch gave."""
+    with closing(sqlite3.connect(store / "runs.sqlite")) as database:
+        ((responses, record),) = database.execute("SELECT episodes, record FROM generation")
+    return {"responses": responses, "pairsPerBatch": round(json.loads(record)["metrics"]["selection/kept"], 2)}
+
+
 def timed_grpo(bench: Bench, setting: str, train: Path, changes: str, seed: int, cores: int) -> Row:
     """The result of GRPO, with its elapsed time and its processor time."""
     began, processor_began = time.monotonic(), processor_seconds()
@@ -204,7 +213,7 @@ class Trial:
     recipe: str | None = None
     changes: str = ""
     seed: int = 1
-    # The number of training rows to keep; None for all.
+    # The number of rows to keep in the training file; None for all.
     problems: int | None = None
 
     @property
@@ -222,6 +231,8 @@ class Trial:
             run = trained(bench, self.setting, train, self.recipe, self.changes, self.seed)
             figures = {"recipe": self.recipe, "changes": self.changes, "seed": self.seed}
             figures |= {key: run[key] for key in ("tokensSampled", "tokensTrained")}
+        if self.recipe == "practice":
+            figures |= yield_of_practice(folder / "store")
         responses = folder / "responses.jsonl"
         model = ["--model", "last", *store] if self.recipe else ["--model", base, "--precision", "fastest"]
         result = bench.call(self.setting, "eval", "--test", validation, "--responses", responses, *model)
