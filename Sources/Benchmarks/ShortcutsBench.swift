@@ -61,7 +61,7 @@ struct ShortcutsBench {
             screenTolerance: shortcut.screensVocabulary ? shortcut.vocabularyTolerance : nil)
     }
 
-    /// The beginnings of word problems. Each starts with another number, so that they share no prefix.
+    /// The beginning of a word problem with different numbers, so that the prompts share no prefix.
     private var prompts: [[Int32]] {
         (0..<Self.sampledSequences).map { row in
             let text = "\(11 + row) pens cost \(97 - row) cents each. To find the total cost step by step, we first write down what we know"

@@ -98,6 +98,18 @@ struct PrecisionTests {
         #expect(try await evaluation.run(environment: environment).summary.precision == "exact")
     }
 
+    @Test("the notes of a comparison name their model")
+    func notesOfComparison() async throws {
+        let rows = (0..<200).map { #"{"prompt": "\#($0) + 1", "answer": "never"}"# }
+        var task = TaskRequest(try scratch.write("rows.jsonl", rows))
+        (task.verifier, task.maximumTokens) = ("exact", 1)
+        var comparison = EvalRequest(model: "seedling", task: task, problems: 2, samplesPerProblem: 1)
+        comparison.compare = "seedling"
+        _ = try await comparison.run(environment: environment)
+        let cutOff = notes.lines.withLock { $0 }.filter { $0.contains("were cut off") }
+        #expect(cutOff.count == 2 && cutOff.allSatisfy { $0.hasPrefix("note: for seedling") }, "\(cutOff)")
+    }
+
     @Test("a benchmark times each shortcut for the work that it changes, and refuses options that it would ignore")
     func shortcuts() async throws {
         var request = BenchRequest(work: .adapter, model: "seedling")

@@ -25,7 +25,12 @@ struct BenchCommand: AsyncParsableCommand {
             "Measure --work train, sample or adapter at this batch size; repeat the option for more.", valueName: "sequences"))
     var batch: [Int] = []
 
-    @Flag(help: "With --model and --work adapter, time sampling and training with each of the settings for faster practice.")
+    @Flag(
+        help: """
+            With --model and --work adapter, time the shortcuts of practice. Figures ending in 'plain' have none, and 'tolerance' has \
+            training.vocabularyTolerance=0.01. To that, 'screen' adds training.screensVocabulary, 'cache' adds the screen and \
+            training.quantizedCache, and '8bit' adds training.quantized.
+            """)
     var shortcuts = false
 
     @OptionGroup var precision: PrecisionOptions
