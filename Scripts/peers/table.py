@@ -36,7 +36,7 @@ for work, batch, title, peer in (
     ("sample", 32, "sampling 32 tokens, batch 32", "transformers"),
     ("long_sample", 32, "sampling 240 tokens, batch 32", "transformers"),
 ):
-    for shortcut in ("plain", "tolerance", "screen", "cache", "8bit"):
+    for shortcut in ("plain", "tolerance", "screen", "cache", "8bit", "both"):
         WORK.append((f"{work}_{shortcut}/{batch}", f"{title}: {shortcut}", peer, "tokens/s"))
         PEER_KEYS[f"{work}_{shortcut}/{batch}"] = f"{work}_tokens_per_s/{batch}"
 

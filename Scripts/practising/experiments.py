@@ -290,6 +290,7 @@ ENGINE = f"{SHORTCUTS['vocabulary']} {SHORTCUTS['8bit']}"
 ENGINE_PUZZLES = Trial("puzzles", "engine", "grpo", f"steps=20 problemsPerStep=4 {ENGINE} learningRate=3e-5")
 # The settings that `ENGINE` lacks. They share their trials, since seeds differ by more than one trial of each could show.
 OTHERS = f"{SHORTCUTS['vocabulary']} training.screensVocabulary=true training.quantizedCache=true training.endsLoops=true"
+BOTH_IN_8_BITS = replace(ENGINE_PUZZLES, label="both", changes=f"{ENGINE_PUZZLES.changes} training.quantizedCache=true")
 FAST_PUZZLES = fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=640)
 MUON = "training.optimizer=muon training.frozenShare=0.4 learningRate=1e-4"
 
@@ -327,6 +328,7 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     *(fast_trial(setting, "3e-5", "learningRate=3e-5") for setting in ("instructions", "puzzles", "programs", "word-problems")),
     *with_seeds(FAST_PUZZLES),
     *with_seeds(ENGINE_PUZZLES, seeds=4),
+    *with_seeds(BOTH_IN_8_BITS, seeds=3),
     *with_seeds(others_trial("screen-cache-loops", steps=20), seeds=3),
     *with_seeds(others_trial("screen-cache-loops-320", steps=10), seeds=3),
     *with_seeds(trial("puzzles", "grpo", 3e-5), seeds=4)[1:],
@@ -335,5 +337,6 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
     *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),
+    *(trial("agent", method, 1e-4) for method in METHODS),
     *(trial("instructions", method, rate, responses=3200) for method in METHODS for rate in (1e-5, 1e-4)),
 ]

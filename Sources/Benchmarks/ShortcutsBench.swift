@@ -24,6 +24,7 @@ struct ShortcutsBench {
     private static let shortcuts = [
         Shortcut(name: "tolerance"), Shortcut(name: "screen", screensVocabulary: true),
         Shortcut(name: "cache", screensVocabulary: true, quantizedCache: true), Shortcut(name: "8bit", quantized: true),
+        Shortcut(name: "both", quantizedCache: true, quantized: true),
     ]
     private static let promptTokens = 16, shortResponse = 32, longSequence = 256
     private static let sampledSequences = 32, trainedSequences = 8

@@ -118,8 +118,8 @@ struct PrecisionTests {
         func shortcuts(of work: String) -> [Substring] {
             figures.map(\.name).filter { $0.hasPrefix(work) }.map { $0.dropFirst(work.count) }
         }
-        #expect(shortcuts(of: "adapter_train_") == ["plain", "tolerance", "screen", "cache", "8bit"])
-        #expect(["sample_", "long_sample_"].allSatisfy { shortcuts(of: $0) == ["plain", "screen", "cache", "8bit"] })
+        #expect(shortcuts(of: "adapter_train_") == ["plain", "tolerance", "screen", "cache", "8bit", "both"])
+        #expect(["sample_", "long_sample_"].allSatisfy { shortcuts(of: $0) == ["plain", "screen", "cache", "8bit", "both"] })
         #expect(figures.allSatisfy { $0.value > 0 && $0.roofline == nil })
 
         request.batches = [4]

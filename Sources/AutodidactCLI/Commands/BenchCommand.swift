@@ -29,7 +29,7 @@ struct BenchCommand: AsyncParsableCommand {
         help: """
             With --model and --work adapter, time the shortcuts of practice. Figures ending in 'plain' have none, and 'tolerance' has \
             training.vocabularyTolerance=0.01. To that, 'screen' adds training.screensVocabulary, 'cache' adds the screen and \
-            training.quantizedCache, and '8bit' adds training.quantized.
+            training.quantizedCache, '8bit' adds training.quantized, and 'both' adds 8-bit weights and the 8-bit cache.
             """)
     var shortcuts = false
 

@@ -32,7 +32,7 @@ package struct Practice: Recipe {
         @Setting(.temperature) package var temperature: Float = 1
         @Setting("weight of the worse response; 0 = learn only the better one", 0...10) package var negativeWeight = 1.0
         @Setting("whether a problem's last right response is learned again if no new one is right") package var remembers = true
-        @Setting("whether a problem that gave no pair is skipped at its next 1, 3, 7 or 15 visits") package var skips = true
+        @Setting("whether a problem that gave no pair is skipped in later passes of the same generation") package var skips = true
         @Setting(.sequencesPerStep) package var sequencesPerStep = 8
         @Setting(.learningRate) package var learningRate: Float = 3e-5
         @Setting(.warmUpSteps) package var warmUpSteps = 1
