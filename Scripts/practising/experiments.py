@@ -337,6 +337,7 @@ QUEUE: list[Screen | VoteScreen | RepairScreen | Timing | Trial] = [
     fast_trial("puzzles", "3e-5", "learningRate=3e-5", responses=1280),
     *(fast_trial(setting, "muon", MUON) for setting in ("instructions", "puzzles")),
     *(trial(setting, method, 3e-5) for setting in ("programs", "puzzles", "word-problems") for method in METHODS),
+    reseeded(trial("word-problems", "pairs", 3e-5)),
     *(trial("agent", method, 1e-4) for method in METHODS),
     *(trial("instructions", method, rate, responses=3200) for method in METHODS for rate in (1e-5, 1e-4)),
 ]

@@ -124,7 +124,7 @@ SETTINGS = {
     "instructions": Setting(
         constrained_requests, ("--verifier", f"python:{HERE / 'instructions.py'}"), 256, instructions.meets_constraints
     ),
-    "word-problems": Setting(word_problems, ("--verifier", "number"), 384),
+    "word-problems": Setting(word_problems, ("--verifier", "number"), 384, has_result),
     "bare-questions": Setting(bare_questions, ("--verifier", "number"), 384),
     "programs": Setting(programs, ("--verifier", "python-tests"), 384),
     "puzzles": Setting(puzzles, ("--verifier", f"python:{GYM / 'reward.py'}"), 384, has_result),
