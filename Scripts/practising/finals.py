@@ -1,6 +1,8 @@
 """The final experiments. A clock limits their training, so it needs two idle cores."""
 
 import shutil
+import sqlite3
+from contextlib import closing
 from dataclasses import dataclass
 from pathlib import Path
 
@@ -31,6 +33,16 @@ def export_adapter(bench: Bench, name: str, folder: Path) -> Row:
     return exported
 
 
+def course(result: Row, store: Path) -> Row:
+    """The stages of an improvement with the responses that each has sampled, and the result of its own test."""
+    with closing(sqlite3.connect(store / "runs.sqlite")) as database:
+        responses = dict(database.execute("SELECT run.id, episodes FROM run JOIN generation ON generation.run = run.key"))
+    keys = ("recipe", "isPromoted", "n", "before", "after", "seconds")
+    stages = [{key: stage[key] for key in keys} | {"responses": responses[stage["runID"]]} for stage in result["stages"]]
+    own_test = {side: {key: result[side].get(key) for key in ("n", "accuracy", "difference")} for side in ("before", "after")}
+    return {"stages": stages, "ownTest": own_test}
+
+
 @dataclass(frozen=True)
 class Final:
     """One `improve` of a setting, whose adapter stays in the folder of the experiment."""
@@ -55,9 +67,9 @@ class Final:
         train, held_out = SETTINGS[self.setting].make(bench.data)
         file = task_file(folder, train, held_out)
         result = bench.run("improve", file, *self.options(folder), cores=CORES)
-        stages = [{key: stage[key] for key in ("recipe", "isPromoted", "n", "before", "after", "seconds")} for stage in result["stages"]]
-        promotions = sum(stage["isPromoted"] for stage in stages)
-        return {"id": result["id"], "trainingSeconds": round(result["seconds"]["total"]), "promotions": promotions, "stages": stages}
+        promotions = sum(stage["isPromoted"] for stage in result["stages"])
+        figures = {"id": result["id"], "trainingSeconds": round(result["seconds"]["total"]), "promotions": promotions}
+        return figures | course(result, folder / "store")
 
     def measure(self, bench: Bench) -> Row:
         folder = bench.work / self.name
@@ -66,6 +78,17 @@ class Final:
         if trained["promotions"]:
             trained["conversation"] = export_adapter(bench, name, folder)["usage"]["conversation"]
         return {"model": SETTINGS[self.setting].model, "time": self.time} | trained
+
+
+class Rehearsal(Final):
+    """A shorter final that reads no test of the benchmark, so that the plan of `improve` may still be changed."""
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-rehearsal"
+
+    def tests(self) -> list[Test]:
+        return []
 
 
 class Cloning(Final):
@@ -119,5 +142,6 @@ class FinalTest:
 
 
 FINALS = [*(Final(setting) for setting in SETTINGS), Cloning("agent")]
+REHEARSALS = [Rehearsal(setting, time="1h") for setting in SETTINGS]
 FINAL_TESTS = [FinalTest(final, test) for final in FINALS for test in final.tests()]
 CONTROLS = list({each.control.name: each.control for each in FINAL_TESTS}.values())

@@ -138,6 +138,26 @@ def prompt_table(entries: dict[str, Row]) -> list[str]:
     return table("setting | system message | n | accuracy | cut off | choice", rows)
 
 
+def course_tables(entries: dict[str, Row]) -> list[str]:
+    """The stages of each run of `improve` on its validation rows, and the result on the test rows that it has set aside itself."""
+    runs = [entry for entry in entries.values() if "ownTest" in entry]
+    stages = [
+        [entry["name"], stage["recipe"], f"{stage['seconds'] / 60:.0f}", f"{stage['responses']:,}", stage["n"]]
+        + [f"{100 * stage['before']:.1f}", f"{100 * stage['after']:.1f}", "kept" if stage["isPromoted"] else "refused"]
+        for entry in runs
+        for stage in entry["stages"]
+    ]
+    tests: list[list[object]] = []
+    for entry in runs:
+        before, after = entry["ownTest"]["before"], entry["ownTest"]["after"]
+        scores = [f"{points(side['accuracy'])}, n = {side['n']}" for side in (before, after)]
+        tests.append([entry["name"], *scores, points(before["difference"]) if before["difference"] else ""])
+    return [
+        *table("improve | stage | minutes | responses | n | before | after | decision", stages),
+        *table("improve's own test | untrained | trained | gain", tests),
+    ]
+
+
 def final_table(entries: dict[str, Row]) -> list[str]:
     def row(label: str, result: Row, control: Row | None) -> list[object]:
         after = result["verdicts"]
@@ -173,5 +193,5 @@ def tables(entries: dict[str, Row]) -> str:
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
-    others = (answering_tables, timing_table, race_table, peer_table, lead_table, prompt_table, final_table)
+    others = (answering_tables, timing_table, race_table, peer_table, lead_table, prompt_table, course_tables, final_table)
     return "\n".join(lines + [line for other in others for line in other(entries)])
