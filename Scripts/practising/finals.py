@@ -81,14 +81,14 @@ class Final:
 
 
 class Rehearsal(Final):
-    """A shorter final that reads no test of the benchmark, so that the plan of `improve` may still be changed."""
+    """A shorter final that reads only its validation rows, so that the plan of `improve` may still be changed."""
 
     @property
     def name(self) -> str:
         return f"{self.setting}-rehearsal"
 
     def tests(self) -> list[Test]:
-        return []
+        return [validation(name) for name in VALIDATED if TESTS[name] == TESTS[self.setting]]
 
 
 class Cloning(Final):
@@ -143,5 +143,5 @@ class FinalTest:
 
 FINALS = [*(Final(setting) for setting in SETTINGS), Cloning("agent")]
 REHEARSALS = [Rehearsal(setting, time="1h") for setting in SETTINGS]
-FINAL_TESTS = [FinalTest(final, test) for final in FINALS for test in final.tests()]
+FINAL_TESTS = [FinalTest(final, test) for final in [*FINALS, *REHEARSALS] for test in final.tests()]
 CONTROLS = list({each.control.name: each.control for each in FINAL_TESTS}.values())
