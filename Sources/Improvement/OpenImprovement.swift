@@ -248,7 +248,7 @@ final class OpenImprovement {
             stage.hasFinalist == false
             ? "had no finalist: no candidate was ahead on the training rows" + (stage.isCut == true ? " when its budget ran out" : "")
             : "was \(stage.isPromoted ? "kept" : "refused"): \(stage.course) on \(rows)"
-                + (stage.isPromoted ? "" : " (\(PlainWords.aboutRows(PlainWords.sentence(generation.decision.reason))))")
+                + (stage.isPromoted ? "" : " (\(generation.decision.refusal))")
         environment.notify("Stage \(record.stages.count) \(outcome)")
         if let found = stage.foundResponses { environment.notify("It found responses for \(counted(found, "row")).") }
     }
@@ -341,5 +341,13 @@ final class OpenImprovement {
         try save()
         if Predictor.exists(in: folder.givenPredictorFolder) { try Predictor.remove(from: folder.givenPredictorFolder) }
         return try withExtendedLifetime(lock) { try folder.publish(result) }
+    }
+}
+
+extension GateDecision {
+    /// Why a stage was refused, in plain words. After a failed check of safety or retention, its gain is left out as irrelevant.
+    var refusal: String {
+        let veto = checks.first { !$0.isPassed && $0.stage != .target }
+        return PlainWords.aboutRows(PlainWords.sentence(veto?.finding ?? reason))
     }
 }

@@ -59,6 +59,8 @@ struct StagePlanner: Sendable {
     var endsLoops = false
     /// Whether the model practises by what its screen showed: the rows have no solutions, or only results that it reasons its way to.
     var isScreened = false
+    /// Whether a local adapter is trained at the fastest precision, so that practice may trade exactness for speed.
+    var mayApproximate = false
     /// The user's own settings.
     var overrides: [String: String] = [:]
     /// The stages of notes that came before.

@@ -255,13 +255,45 @@ struct StagePlannerTests {
             #expect(first.settings["gate.minimumImprovement"] == (given == 0 ? "0.0001" : "0.05") && (given == 0 || first.training < 60))
             return try self.recipes(of: planner, promotions: promotions)
         }
-        #expect(try recipes(given: 0, [true, false, true, false, true]) == ["grpo", "grpo", "practice", "practice"])
-        #expect(try recipes(given: 400, [false, false, false, true]) == ["sft", "grpo", "practice"])
-        #expect(try recipes(given: 400, [true, false, true]) == ["sft", "sft", "grpo"])
+        #expect(try recipes(given: 0, [true, false, true, false, true]) == ["practice", "practice", "grpo", "grpo"])
+        #expect(try recipes(given: 400, [false, false, false, true]) == ["sft", "practice", "grpo"])
+        #expect(try recipes(given: 400, [true, false, true]) == ["sft", "sft", "practice"])
         #expect(
             try recipes(given: 0, unlabelled: 900, [true, false, false, false, true]) == [
-                "grpo", "grpo", "pseudo-labels", "practice",
+                "practice", "practice", "pseudo-labels", "grpo",
             ])
+    }
+
+    @Test("only practice takes shortcuts, and only if the precision and the user's settings allow them")
+    func shortcuts() throws {
+        func settings(given: Int = 0, unsolved: Int = 400, mayApproximate: Bool = true, overrides: [String: String] = [:]) throws
+            -> [String]
+        {
+            var planner = planner(.numbers, given: given, unsolved: unsolved, unlabelled: 900, isAdapted: true)
+            (planner.choosesByValidation, planner.isScreened) = (true, true)
+            (planner.mayApproximate, planner.overrides) = (mayApproximate, overrides)
+            let all = try planner.next(after: [], left: 1_200, gateSpent: 0).get().settings
+            return ["training.vocabularyTolerance", "training.quantized"].compactMap { all[$0] }
+        }
+        #expect(try settings() == ["0.01", "true"])
+        #expect(try settings(unsolved: 0) == ["0.01", "true"], "votes are practice too")
+        #expect(try settings(given: 100).isEmpty, "the first stage learns bare results")
+        #expect(try settings(mayApproximate: false).isEmpty)
+        #expect(try settings(overrides: ["training.screensVocabulary": "true"]).isEmpty)
+    }
+
+    @Test("a stage that a safety check has refused is not also called good enough")
+    func refusal() {
+        func refusal(isSafe: Bool) -> String {
+            let checks = [
+                GateCheck(stage: .safety, name: "repetition", isPassed: isSafe, finding: "it loops"),
+                GateCheck(stage: .target, name: "target", isPassed: !isSafe, finding: "its gain"),
+            ]
+            let comparison = PairedComparison(PairedOutcomes(shares_P: [(0, 1), (1, 1)]))
+            let reason = isSafe ? "its gain" : "it loops; its gain"
+            return GateDecision(outcome: .rolledBack, reason: reason, comparison: comparison, checks: checks).refusal
+        }
+        #expect([refusal(isSafe: false), refusal(isSafe: true)] == ["it loops", "its gain"])
     }
 
     @Test("a search for solutions follows a short stage of given answers, and runs fewer queries on a slow database")

@@ -121,6 +121,6 @@ struct PracticeScreenTests {
         #expect(record.format == 7 && record.screen?.model == "seedling")
         let result = try await ImprovementRequest.resume(
             "last", in: store, environment: RunEnvironment(modelsFolder: Scratch.models, world: world))
-        #expect(result.stages.first?.recipe == "grpo" && result.after.n > 0, "\(result.text())")
+        #expect(result.stages.first?.recipe == "practice" && result.after.n > 0, "\(result.text())")
     }
 }

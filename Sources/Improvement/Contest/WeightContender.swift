@@ -155,6 +155,7 @@ final class WeightContender: LastContender {
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
         planner.endsLoops = mayLoop
+        planner.mayApproximate = model.precision == .fastest && model.trained.policy is EmbeddedPolicy
         planner.overrides = model.overrides
         for stored in try await storedAnswers() { try await stored.recall(into: evaluations) }
         try await judgeTrial()
