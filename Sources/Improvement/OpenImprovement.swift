@@ -345,7 +345,9 @@ final class OpenImprovement {
 }
 
 extension GateDecision {
-    /// Why a stage was refused, in plain words. After a failed check of safety or retention, its gain is left out as irrelevant.
+    /// Why a stage was refused, in plain words.
+    ///
+    /// After a failed check of safety or retention, its gain is left out as irrelevant.
     var refusal: String {
         let veto = checks.first { !$0.isPassed && $0.stage != .target }
         return PlainWords.aboutRows(PlainWords.sentence(veto?.finding ?? reason))
