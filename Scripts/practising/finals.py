@@ -91,6 +91,17 @@ class Rehearsal(Final):
         return [validation(name) for name in VALIDATED if TESTS[name] == TESTS[self.setting]]
 
 
+class Replication(Final):
+    """A final with a second seed."""
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-replication"
+
+    def options(self, folder: Path) -> list[str]:
+        return [*super().options(folder), "--seed", "2"]
+
+
 class Cloning(Final):
     """The agent's control, which learns the bot's episodes for as long as the agent practises."""
 
@@ -137,11 +148,12 @@ class FinalTest:
         return ["--model", trained["model"], "--adapter", str(adapter), "--conversation", trained["conversation"]]
 
     def measure(self, bench: Bench) -> Row:
-        verdicts = reading(bench, self.test, self.model(bench), bench.work / self.final.name, CORES)
+        verdicts = reading(bench, self.test, self.model(bench), bench.work / self.final.name, cores=1)
         return {"final": self.final.name, "test": self.test.name, "control": self.control.name, "verdicts": verdicts}
 
 
 FINALS = [*(Final(setting) for setting in SETTINGS), Cloning("agent")]
 REHEARSALS = [Rehearsal(setting, time="1h") for setting in SETTINGS]
-FINAL_TESTS = [FinalTest(final, test) for final in [*FINALS, *REHEARSALS] for test in final.tests()]
+REPLICATIONS = [Replication(setting) for setting in SETTINGS]
+FINAL_TESTS = [FinalTest(final, test) for final in [*FINALS, *REHEARSALS, *REPLICATIONS] for test in final.tests()]
 CONTROLS = list({each.control.name: each.control for each in FINAL_TESTS}.values())
