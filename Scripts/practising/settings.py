@@ -3,6 +3,7 @@
 import functools
 import json
 import re
+import runpy
 import shlex
 import subprocess
 import sys
@@ -12,9 +13,8 @@ from pathlib import Path
 
 from improving.jobs import IGNORED, Row, read_rows, write_rows
 
-from . import instructions
-
 HERE = Path(__file__).resolve().parent
+INSTRUCTIONS = HERE.parents[1] / "Examples/Instructions"
 GYM = HERE.parents[1] / "Examples/ReasoningGym"
 BABYAI = HERE.parents[1] / "Examples/BabyAI"
 MODEL = "ibm-granite/granite-4.0-350m"
@@ -65,7 +65,7 @@ def with_validation(rows: list[Row]) -> Rows:
 
 
 def constrained_requests(_: Path) -> Rows:
-    return with_validation(list(instructions.rows(4200, seed=1)))
+    return with_validation(printed_rows(INSTRUCTIONS / "make.py"))
 
 
 def gsm8k(path: Path) -> list[Row]:
@@ -122,7 +122,10 @@ def demonstrated_goals() -> Rows:
 
 SETTINGS = {
     "instructions": Setting(
-        constrained_requests, ("--verifier", f"python:{HERE / 'instructions.py'}"), 256, instructions.meets_constraints
+        constrained_requests,
+        ("--verifier", f"python:{INSTRUCTIONS / 'reward.py'}"),
+        256,
+        runpy.run_path(str(INSTRUCTIONS / "reward.py"))["meets_constraints"],
     ),
     "word-problems": Setting(word_problems, ("--verifier", "number"), 384, has_result),
     "bare-questions": Setting(bare_questions, ("--verifier", "number"), 384),

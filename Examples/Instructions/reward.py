@@ -1,31 +1,14 @@
-"""Generates requests with constraints that a program can check, and checks responses as a reward function in TRL's form.
+"""Checks responses to the requests of make.py, as a reward function in TRL's form.
 
-The kinds of constraint are among those of IFEval (arXiv:2311.07911). Their wording, the requests and the checks are our own.
+The kinds of constraint are among those of IFEval (arXiv:2311.07911). Their wording and their checks are our own.
 """
 
 import json
-import random
 import re
-from collections.abc import Callable, Iterator
+from collections.abc import Callable
 from dataclasses import dataclass
 from typing import Any
 
-TOPICS = """bicycle volcano library garden chess coffee lighthouse glacier bakery telescope violin desert harbor museum beehive marathon
-camera forest subway pottery island battery orchestra thunderstorm hospital bridge dolphin calendar backpack vineyard robot castle river
-airport chocolate painting festival planet umbrella farm kitchen football mountain newspaper theater elephant submarine market winter
-piano factory jungle school sailboat recycling wedding computer canyon restaurant railway meadow penguin windmill""".split()
-REQUESTS = [
-    "Write a short advertisement that has to do with the topic '{}'.",
-    "Tell a child something interesting about this topic: {}.",
-    "Write a brief poem on the theme '{}'.",
-    "I need a short message to a friend. It should mention my new interest: {}.",
-    "Give me a little practical advice on the subject '{}'.",
-    "Make up a very short story in which the word '{}' matters.",
-    "Draft a brief announcement for an evening about this subject: {}.",
-    "What do people often get wrong about the topic '{}'? Keep it short.",
-    "Write a quick social media post on '{}'.",
-    "Could you write a short riddle or joke with the word '{}' in it?",
-]
 KEYWORDS = (
     "bright quiet morning journey secret golden simple together careful ancient surprise balance gentle future patient wonder".split()
 )
@@ -185,25 +168,6 @@ KINDS = {
         lambda text, _: len(text) > 1 and text[0] == text[-1] == '"',
     ),
 }
-# Kinds of different groups that contradict each other all the same.
-CONFLICTS = [{"json", name} for name in ("no-comma", "postscript", "ending", "quotation")] + [{"ending", "forbidden"}]
-
-
-def draw_kinds(generator: random.Random) -> list[str]:
-    while True:
-        names = generator.sample(sorted(KINDS), generator.choice([1, 1, 1, 2, 2, 3]))
-        if len({KINDS[name].group for name in names}) == len(names) and not any(pair <= set(names) for pair in CONFLICTS):
-            return names
-
-
-def rows(count: int, seed: int) -> Iterator[dict[str, Any]]:
-    generator = random.Random(seed)
-    for _ in range(count):
-        topic = generator.choice(TOPICS)
-        constraints = {name: generator.choice(KINDS[name].values or [None]) for name in draw_kinds(generator)}
-        parts = [generator.choice(KINDS[name].wordings).format(value) for name, value in constraints.items()]
-        parts.insert(generator.choice([0, 0, len(parts)]), generator.choice(REQUESTS).format(topic))
-        yield {"prompt": generator.choice([" ", "\n"]).join(parts), "topic": topic, "constraints": json.dumps(constraints)}
 
 
 def share_met(response: str, topic: str, constraints: dict[str, Any]) -> float:
@@ -211,7 +175,7 @@ def share_met(response: str, topic: str, constraints: dict[str, Any]) -> float:
     body = re.sub(r"<<[^\n<>]+>>", "", text.lower())
     if len(set(words(body))) < FEWEST_WORDS or topic not in text.lower() or loops(text):
         return 0
-    return sum(KINDS[name].holds(text, value) for name, value in constraints.items()) / len(constraints)
+    return sum(bool(KINDS[name].holds(text, value)) for name, value in constraints.items()) / len(constraints)
 
 
 def meets_constraints(response: str, row: dict[str, Any]) -> bool:
