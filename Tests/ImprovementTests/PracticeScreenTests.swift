@@ -53,6 +53,15 @@ struct PracticeScreenTests {
         #expect(responses == solved.map { "boxed \($0)" })
     }
 
+    @Test("no solution is held out or tested on if enough rows have only an answer", arguments: ["'boxed' in text", "True"])
+    func scarceSolutions(condition: String) async throws {
+        let rows = Self.rows { #", "answer": \#($0)"# + ($0 < 37 ? #", "solution": "boxed \#($0)""# : "") }
+        let job = try await job(rows, accepting: condition).job
+        #expect(job.answered(.train).count { $0.response?.hasPrefix("boxed") == true } == 20)
+        #expect(job.answered(.heldOut).count == 20 && job.answered(.sealed).count == 20)
+        #expect(job.summary().contains("answers in 'answer', solutions in 'solution'") && !job.summary().contains("does not see"))
+    }
+
     @Test("a job for a user's program has format 6, and without its columns is the job of an earlier release")
     func format() async throws {
         let job = try await job(Self.rows { #", "answer": \#($0)"# }, accepting: "True").job

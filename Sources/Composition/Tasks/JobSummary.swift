@@ -19,7 +19,8 @@ extension Job {
         let train = answered(.train)
         if let harness = header.harness { return summary(in: harness) }
 
-        let places: [String?] = [header.verifier.map { "judged by \($0.shown)" }, header.readColumns]
+        let readsSolutions = header.readsSolutions || header.verifier != nil && rows.contains(where: \.hasSolution)
+        let places: [String?] = [header.verifier.map { "judged by \($0.shown)" }, header.readColumns(withSolutions: readsSolutions)]
         let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
         let counts = [
             "\(counted(train.count - unsolved, header.kind == .preferences ? "pair" : "answer")) to learn from",
@@ -29,7 +30,7 @@ extension Job {
         ]
         let job = [header.kindName + (hasWorkedSolutions ? " with worked solutions" : "")] + places.compactMap(\.self)
         let sizes = counts.compactMap(\.self).joined(separator: ", ")
-        let unread = header.unreadColumns(hasAlternatives: rows.contains { $0.alternatives != nil })
+        let unread = header.unreadColumns(hasAlternatives: rows.contains { $0.alternatives != nil }, readsSolutions: readsSolutions)
         return "The rows were taken for \(job.joined(separator: ", ")): \(sizes).\(unread)"
     }
 }
@@ -82,7 +83,7 @@ extension Job {
 
 extension Job.Header {
     /// The columns that are read, as a phrase; nil if they were not recorded.
-    fileprivate var readColumns: String? {
+    fileprivate func readColumns(withSolutions: Bool) -> String? {
         let images = columns.images ?? []
         let prompts = inputColumns.filter { !images.contains($0) }.map(columns.spelling)
         let answers = (answerColumns ?? []).map(columns.spelling)
@@ -91,14 +92,14 @@ extension Job.Header {
         let noun = hasImages && images.isEmpty ? "prompts with images" : "prompts"
         if !prompts.isEmpty { parts.append("\(noun) in " + JobColumns.listed(prompts, separator: " and ")) }
         if !answers.isEmpty { parts.append("answers in " + JobColumns.listed(answers, separator: " and ")) }
-        if let solution = columns.solution, readsSolutions {
+        if let solution = columns.solution, withSolutions {
             parts.append("\(kind == .queries ? "results" : "solutions") in '\(columns.spelling(of: solution).shown)'")
         }
         return parts.isEmpty ? nil : parts.joined(separator: ", ")
     }
 
     /// A space and a sentence on the columns that are left out; empty if there are none.
-    fileprivate func unreadColumns(hasAlternatives: Bool) -> String {
+    fileprivate func unreadColumns(hasAlternatives: Bool, readsSolutions: Bool) -> String {
         var unread = columns.unread ?? []
         if let solution = columns.solution, !readsSolutions { unread.append(solution) }
         if kind == .text && hasAlternatives { unread.removeAll { $0 == "references" } }
@@ -108,7 +109,7 @@ extension Job.Header {
         return " Columns \(fate): \(JobColumns.listed(unread.map(columns.spelling)))."
     }
 
-    private var readsSolutions: Bool {
+    fileprivate var readsSolutions: Bool {
         kind.traits.readsSolutionColumn || columns.answer == nil && columns.impliedAnswer == nil
     }
 

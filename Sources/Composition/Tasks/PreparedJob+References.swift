@@ -2,8 +2,7 @@
 
 import Autodidact
 import Randomness
-package import TaskLibrary
-import Texts
+import TaskLibrary
 
 extension PreparedJob {
     /// The responses that a program, which may be slow, is asked about: at first, if it accepts some, and if it rejects some too.
@@ -62,9 +61,4 @@ extension PreparedJob {
         }
         return found
     }
-}
-
-extension Job.Row {
-    /// Whether its response is the verifier's reference itself.
-    package var isAnswerAlone: Bool { response == reference?.withoutOuterSpace }
 }

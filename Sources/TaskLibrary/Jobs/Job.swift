@@ -149,6 +149,12 @@ package struct Job: Sendable, Hashable {
         /// All responses to learn from.
         package var responses: [String] { response.map { [$0] + (alternatives ?? []) } ?? [] }
 
+        /// Whether its response is the verifier's reference itself.
+        package var isAnswerAlone: Bool { response == reference?.withoutOuterSpace }
+
+        /// Whether it has a response other than that reference.
+        package var hasSolution: Bool { response != nil && !isAnswerAlone }
+
         /// Adds right responses of free text; a judge keeps the first as its reference.
         mutating func add(_ texts: [String], in header: Header) {
             let all = (responses + texts).uniqued()

@@ -70,7 +70,8 @@ struct JobSplits {
             return Self.unit(of: ordered[index], picture: picture, split: settled.splits[index], header: header, marks: marks)
         }
         let answered = measurable.filter { leaders[$0] == $0 }
-        let draw = Self.draw(units, of: ordered, answered: answered, settled: settled, hasTestFile: test != nil)
+        let draw = Self.draw(
+            units, answered: answered, unsolved: Self.unsolved(among: ordered, in: header), settled: settled, hasTestFile: test != nil)
         keepsPassages = draw.keepsPassages
         let drawn: [Split] = ordered.indices.map { draw.units[$0].split ?? draw.units[leaders[$0]].split ?? .train }
         // Leaders come first, so that they count in place of their copies.
@@ -135,13 +136,19 @@ struct JobSplits {
         return SplitDraw.Unit(split: split, labels: labels, passage: passage ?? ContentHash.hexadecimal(of: twins[0].prompt))
     }
 
+    /// The prompts without a solution; if a verifier checks solutions, a bare answer is not one.
+    private static func unsolved(among prompts: [[Job.Row]], in header: Job.Header) -> Set<Int> {
+        let hasSolutions = header.verifier != nil && prompts.joined().contains(where: \.hasSolution)
+        return Set(prompts.indices.filter { prompts[$0].allSatisfy { hasSolutions ? !$0.hasSolution : $0.response == nil } })
+    }
+
     /// Draws the held-out and the sealed prompts that are still needed, from those `answered` whose split is not settled.
     private static func draw(
-        _ units: [SplitDraw.Unit], of prompts: [[Job.Row]], answered: [Int], settled: SettledSplits, hasTestFile: Bool
+        _ units: [SplitDraw.Unit], answered: [Int], unsolved: Set<Int>, settled: SettledSplits, hasTestFile: Bool
     ) -> SplitDraw {
         let fresh = answered.filter { settled.splits[$0] == nil }
         // A row that states only a result measures as well as one with a response, and teaches less: measure on those if there are many.
-        let resultsOnly = fresh.filter { prompts[$0].allSatisfy { $0.response == nil } }
+        let resultsOnly = fresh.filter(unsolved.contains)
         // Beside earlier validation rows, new rows add only their share; so they do beside a stated test, which may be most of the file.
         let wanted = share(of: settled.hasEarlierValidation || !settled.stated.isEmpty ? fresh.count : answered.count)
         func needed(_ split: Split, wanted: Int) -> Int {
