@@ -33,10 +33,12 @@ extension StagePlanner {
     /// Six passes over the given answers, but enough steps for few rows, within 25 passes.
     ///
     /// Answers that are learned by heart get three passes, or up to six. If a search follows, its solutions teach more than further passes.
-    var fineTuningSteps: Int {
+    var fineTuningSteps: Int { fineTuningSteps(forFewRows: searches ? 40 : 150) }
+
+    func fineTuningSteps(forFewRows steps: Double) -> Int {
         let perPass = Double(given + alternatives) / Double(defaults.batch)
         let passes: (usual: Double, most: Double) = kind.traits.isLearnedByHeart ? (3, 6) : (6, 25)
-        let enoughForFewRows: Double = min(searches ? 40 : 150, passes.most * perPass)
+        let enoughForFewRows: Double = min(steps, passes.most * perPass)
         return max(1, Int(min(max(passes.usual * perPass, enoughForFewRows), Double(CountLimits.items))))
     }
 

@@ -8,6 +8,8 @@ import TaskLibrary
 extension StagePlanner {
     /// The share of the gates' time for the trial of bare results, and the gain that it needs, since it decides how all the rest is spent.
     private static let trialGate = (share: 0.3, gain: "0.05")
+    /// The gain that a gate demands if a tie is not enough.
+    static let anyGain = "0.0001"
     /// The recipes that run in rounds until the gate refuses one.
     private static let roundRecipes = [HardEM.card, RankedDrafts.card, OnlineRFT.card, PseudoLabels.card, GRPO.card, Practice.card]
 
@@ -47,6 +49,6 @@ extension StagePlanner {
         // A slow gate reads few rows, and a tie there would often discard the first round's gain.
         if hasSlowGates && !stages.hasSelfTaught { return nil }
         // A tie speaks for the user's answers, but self-teaching has to gain, or it would never end.
-        return Self.roundRecipes.contains { $0.slug == plan.recipe } ? "0.0001" : nil
+        return Self.roundRecipes.contains { $0.slug == plan.recipe } ? Self.anyGain : nil
     }
 }

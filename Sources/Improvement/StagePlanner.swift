@@ -77,6 +77,7 @@ struct StagePlanner: Sendable {
         func end(_ reason: String) -> Result<StagePlan, Ending> { .failure(Ending(reason: reason)) }
         if isSolved(after: stages) { return end("it stopped because every held-out row is answered right") }
         let time = remainingTime(after: stages, left: left, gateSpent: gateSpent)
+        if let round = furtherFineTuning(after: stages, within: time) { return .success(round) }
         guard let (candidate, wantedShare) = candidate(after: stages, seconds: time.training) else {
             let hasUsedMostTime = left < 0.25 * limit
             return end(hasUsedMostTime ? "all stages have run" : "it stopped because no further stage promised a gain")
@@ -92,6 +93,7 @@ struct StagePlanner: Sendable {
         plan.evaluation = gateShare(ofStageWith: share, after: stages) * time.evaluation
         setGate(of: &plan, after: stages)
         if plan.recipe == SFT.card.slug { adjustFineTuning(&plan, isFirstStage: stages.isEmpty) }
+        if plan.recipe == SFT.card.slug && stages.isEmpty { shortenToFirstRound(&plan, within: time) }
         return .success(plan)
     }
 

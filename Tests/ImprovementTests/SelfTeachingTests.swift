@@ -66,6 +66,16 @@ struct SelfTeachingTests {
             [result.text(), result.html, result.cardSection].allSatisfy { $0.contains(sentence) && $0.contains("given answers alone") })
     }
 
+    @Test("says whether validation has ended the training on the given answers")
+    func stoppedControl() throws {
+        var result = result(gaining: 10)
+        result.stages = [try stage("sft"), try stage("sft"), try stage("online-rft")]
+        #expect(result.text().contains("The given answers alone had 2 s, and may reach more with all the time."))
+        result.stages.insert(try stage("sft", isKept: false), at: 2)
+        #expect(result.text().contains("The given answers alone were trained on until that stopped gaining on 100 held-out rows."))
+        #expect(!result.text().contains("may reach more") && result.html.contains("by round"))
+    }
+
     @Test("comes with the advice to read the responses that the model found")
     func foundResponses() throws {
         var result = result(gaining: 10)

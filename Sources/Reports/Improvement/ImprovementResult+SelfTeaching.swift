@@ -18,7 +18,7 @@ extension ImprovementResult {
         if let given = selfTeaching.givenAlone, case let measured = primary(given), let gain = measured.differenceText {
             let doubt = (measured.pValue ?? 1) < Self.level ? "" : ", which is within the noise"
             let change = "Self-teaching changed the \(measured.name) by \(gain) on \(given.n) test rows\(doubt)."
-            return change + firstStageCaveat + readingAdvice
+            return change + controlCaveat + readingAdvice
         }
         if let winner {
             let reason = keepsEarlier == true ? "is that of the earlier result" : "learned only the given answers"
@@ -26,14 +26,21 @@ extension ImprovementResult {
         }
         let own = stages.filter(\.isSelfTeaching)
         if own.isEmpty { return "Self-teaching added nothing: the language model had no stage of it." }
-        if !own.contains(where: \.isPromoted) { return "Self-teaching added nothing: no stage of it was kept.\(firstStageCaveat)" }
+        if !own.contains(where: \.isPromoted) { return "Self-teaching added nothing: no stage of it was kept.\(controlCaveat)" }
         return "The gain of self-teaching is not measured separately, since no kept stage learned given answers alone.\(readingAdvice)"
     }
 
-    /// A further sentence if a language model has won whose stage on the given answers left time for self-teaching.
-    private var firstStageCaveat: String {
-        guard winner == nil, let first = stages.first(where: { $0.isPromoted && $0.recipe == SFT.card.slug }) else { return "" }
-        return " The given answers alone had \(Figures.seconds(first.seconds)), and may reach more with all the time."
+    /// The stages on the given answers.
+    private var fineTuning: [Stage] { stages.filter { $0.recipe == SFT.card.slug } }
+
+    /// A further sentence if a language model has won: whether validation or the plan ended its training on the given answers.
+    private var controlCaveat: String {
+        guard winner == nil, fineTuning.contains(where: \.isPromoted), let last = fineTuning.last else { return "" }
+        guard last.isPromoted else {
+            return " The given answers alone were trained on until that stopped gaining on \(counted(last.n, "held-out row"))."
+        }
+        let seconds: Double = fineTuning.filter(\.isPromoted).map(\.seconds).reduce(0, +)
+        return " The given answers alone had \(Figures.seconds(seconds)), and may reach more with all the time."
     }
 
     /// Further sentences if a language model has won that learned responses which it had found itself.
@@ -58,7 +65,7 @@ extension ImprovementResult {
         }
         // A plot from the base model would show the gain of the given answers as that of self-teaching.
         if stages.contains(where: { $0.isPromoted && $0.replacesFineTuning }) { return nil }
-        if let tuned = stages.last(where: { $0.recipe == SFT.card.slug }), !tuned.isPromoted { return nil }
+        if !fineTuning.isEmpty, !fineTuning.contains(where: \.isPromoted) { return nil }
         let own = stages.filter { $0.isSelfTeaching && !$0.replacesFineTuning }
         guard let first = own.first else { return nil }
         let start: Double = first.measured?.before ?? first.before
