@@ -51,7 +51,7 @@ extension StagePlanner {
     /// The settings that speed up a round of practice (docs/developers/engine.md).
     private var shortcuts: [String: String] {
         // A vocabulary screen cannot be combined with weights in 8 bits.
-        guard mayApproximate, overrides["training.screensVocabulary"] == nil else { return [:] }
+        guard mayApproximate, overrides["training.screensVocabulary"] != "true" else { return [:] }
         return ["training.vocabularyTolerance": "0.01", "training.quantized": "true"]
     }
 
