@@ -111,6 +111,11 @@ class CheckedSetting(Setting):
     """
 
     source: str
+    most_unsolved: int | None = None
+
+    def drawn(self, rows: list[Row], draw: random.Random, database: Path) -> tuple[list[Row], list[Row]]:
+        given, others = super().drawn(rows, draw, database)
+        return given, others[: self.most_unsolved]
 
     def prepared(self, rows: list[Row], database: Path) -> list[Row]:
         def result(row: Row) -> str:

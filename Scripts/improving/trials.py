@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from .arms import ALL, GIVEN, SETTINGS, TAUGHT, Setting
+from .arms import ALL, GIVEN, SETTINGS, TAUGHT, CheckedSetting, Setting
 from .jobs import JOBS, LARGER
 from .trial_rows import CalculatorSetting, CreditSetting, GraphSetting, RecordedSetting, VariedSetting
 
@@ -12,6 +12,7 @@ PROMISING_LEAD = 2
 CONFIRMING_SEEDS = (1, 2, 3)
 VALIDATION_SHARE = 0.35
 
+CHECKED_SUMS = CheckedSetting(replace(JOBS["sums"], answer="solution", test_rows=250), 60, source="equation")
 # The settings of the self-teaching benchmark, with as many test rows as a trial can afford.
 TRIAL_SETTINGS = {
     "geography": SETTINGS["geography"],
@@ -23,6 +24,9 @@ TRIAL_SETTINGS = {
     "agent": RecordedSetting(replace(SETTINGS["agent"].job, test_rows=90), 50),
     "varied": VariedSetting(replace(SETTINGS["agent"].job, test_rows=150), 50),
     "sums": Setting(replace(JOBS["sums"], test_rows=250), 60),
+    "geography-checked": SETTINGS["geography-checked"],
+    "sums-checked": CHECKED_SUMS,
+    "few-sums-checked": replace(CHECKED_SUMS, most_unsolved=300),
     "graph": GraphSetting(JOBS["geography"], 30),
     "calculator": CalculatorSetting(replace(JOBS["sums"], test_rows=150), 60),
 }
@@ -87,6 +91,20 @@ ONLY_BASELINE_TUNED = "only the baseline's learning rate was tuned"
 ASPL = f"aspl:generations=1,labels=400,problems=10000,stepsPerRound=15,learningRate=0.001,embeddings={JOBS['banking'].encoders[0]}"
 MORE_GOALS = "sft:problems=250,generations=1,learningRate=0.001"
 
+CHECKED_RFT = "online-rft:practisesSolved=false,problemsPerStep=16,replayedPerStep=4"
+STORE = "hard-em:tries=0,problemsPerStep=32,learningRate=0.0015"
+# Three ways of learning from a verifier program, which allows no search for solutions.
+CHECKED = Trial(
+    "geography-checked",
+    data="GeoQuery with 100 given queries, and a verifier program for the other rows",
+    caveat=ONLY_BASELINE_TUNED,
+    tokens=100_000,
+    first_steps=50,
+    baseline=varied(CHECKED_RFT, "learningRate", 1e-4, 3e-4),
+    plain=(STORE, "practice:problemsPerStep=16,learningRate=0.0001"),
+    candidates={},
+)
+
 TRIALS = {
     "results": Trial(
         "geography",
@@ -116,6 +134,15 @@ TRIALS = {
         baseline=("online-rft:practisesSolved=false,replayedPerStep=1,learningRate=0.0001", "grpo:learningRate=0.0001"),
         plain=varied("hard-em:learningRate=0.0015,problemsPerStep=32", "tries", 300, 0),
         candidates={},
+    ),
+    "checked-results": CHECKED,
+    "checked-values": replace(CHECKED, setting="sums-checked", data="MAWPS with 60 given equations, and a verifier program for the rest"),
+    "checked-few-values": replace(
+        CHECKED,
+        setting="few-sums-checked",
+        data="MAWPS with 60 given equations, and a verifier program for 300 other rows",
+        baseline=(),
+        plain=(*varied(CHECKED_RFT, "learningRate", 3e-4), STORE),
     ),
     "repairs": Trial(
         "geography",
