@@ -57,7 +57,7 @@ struct PracticeScreenTests {
     func scarceSolutions(condition: String) async throws {
         let rows = Self.rows { #", "answer": \#($0)"# + ($0 < 37 ? #", "solution": "boxed \#($0)""# : "") }
         let job = try await job(rows, accepting: condition).job
-        #expect(job.answered(.train).count { $0.response?.hasPrefix("boxed") == true } == 20)
+        #expect(job.answered(.train).compactMap(\.response) == (17..<37).map { "boxed \($0)" })
         #expect(job.answered(.heldOut).count == 20 && job.answered(.sealed).count == 20)
         #expect(job.summary().contains("answers in 'answer', solutions in 'solution'") && !job.summary().contains("does not see"))
     }

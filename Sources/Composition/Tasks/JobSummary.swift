@@ -19,7 +19,7 @@ extension Job {
         let train = answered(.train)
         if let harness = header.harness { return summary(in: harness) }
 
-        let readsSolutions = header.readsSolutions || header.verifier != nil && rows.contains(where: \.hasSolution)
+        let readsSolutions = header.readsSolutions || header.hasCheckedSolutions && rows.contains(where: \.hasSolution)
         let places: [String?] = [header.verifier.map { "judged by \($0.shown)" }, header.readColumns(withSolutions: readsSolutions)]
         let (unsolved, unlabelled) = (train.count { $0.response == nil }, rows.count { $0.reference == nil })
         let counts = [

@@ -38,6 +38,19 @@ extension PreparedJob {
                     + "(\(files.place(of: rows[first]))), so the model does not learn them, and practises their rows; to teach "
                     + "responses, write ones that it accepts into a column 'solution'")
         }
+        practiseBareAnswers()
+    }
+
+    /// Keeps the answers of rows without a solution from being learned, since they would teach the model to skip the others' steps.
+    private mutating func practiseBareAnswers() {
+        let rows = job.rows
+        let bare = rows.indices.filter { rows[$0].response != nil && rows[$0].isAnswerAlone }
+        guard job.header.hasCheckedSolutions, job.header.labels.isEmpty,
+            Job.practises(unsolved: bare.count, besides: rows.count(where: \.hasSolution))
+        else { return }
+        withdrawResponses(
+            at: bare, keepsLabels: true,
+            note: "\(bare.count) rows have no 'solution', so the model looks for its own; to learn bare answers, delete that column")
     }
 
     /// Whether the program accepts the responses of some rows, by their indices; nil if it gives no verdict on one.

@@ -136,9 +136,9 @@ struct JobSplits {
         return SplitDraw.Unit(split: split, labels: labels, passage: passage ?? ContentHash.hexadecimal(of: twins[0].prompt))
     }
 
-    /// The prompts without a solution; if a verifier checks solutions, a bare answer is not one.
+    /// The prompts without a solution; if a verifier program checks solutions, a bare answer is not one.
     private static func unsolved(among prompts: [[Job.Row]], in header: Job.Header) -> Set<Int> {
-        let hasSolutions = header.verifier != nil && prompts.joined().contains(where: \.hasSolution)
+        let hasSolutions = header.hasCheckedSolutions && prompts.joined().contains(where: \.hasSolution)
         return Set(prompts.indices.filter { prompts[$0].allSatisfy { hasSolutions ? !$0.hasSolution : $0.response == nil } })
     }
 

@@ -24,10 +24,7 @@ struct ResultRows {
             }
             let solved = areSolved.count { $0 }
             let unsolved = areSolved.count - solved
-            // A few remarks in a large file do not show that steps are wanted.
-            guard solved >= max(Job.fewestIncomplete, areSolved.count / 50), unsolved >= Job.fewestIncomplete(besides: solved) else {
-                return
-            }
+            guard Job.practises(unsolved: unsolved, besides: solved) else { return }
             arePractised = true
             note = "\(unsolved) rows have no '\(column)', so the model looks for its own; to learn bare answers, delete that column"
         }
@@ -47,4 +44,18 @@ extension JobColumns {
     ///
     /// In other files, any of the usual answer fields may hold it.
     func lacksQuery(in row: JobFields) -> Bool { solution != nil && answer.flatMap { row.solution(in: $0) } == nil }
+}
+
+extension Job.Header {
+    /// Whether the file has a column of solutions, which the user's verifier program checks.
+    package var hasCheckedSolutions: Bool { columns.solution != nil && verifier.flatMap { VerifierName($0) }?.kind.card.judge == .program }
+}
+
+extension Job {
+    /// Whether so many solutions show that steps are wanted, and enough rows lack one to be practised.
+    ///
+    /// A few remarks in a large file do not show it.
+    package static func practises(unsolved: Int, besides solved: Int) -> Bool {
+        solved >= max(fewestIncomplete, (solved + unsolved) / 50) && unsolved >= fewestIncomplete(besides: solved)
+    }
 }
