@@ -105,8 +105,9 @@ class Measurement:
             else:
                 self.keep(OURS, result.get("winner") or "language model", result["seconds"]["total"], self.responses(result["id"]))
             if self.job.reference == "given answers":
-                first = result["stages"][0]
-                self.keep("first stage", "its first stage", first["seconds"], self.responses(first["runID"]))
+                rounds = [stage for stage in result["stages"] if stage["recipe"] == "sft" and stage["isPromoted"]] or result["stages"][:1]
+                seconds = sum(stage["seconds"] for stage in rounds)
+                self.keep("first stage", "its first stage", seconds, self.responses(rounds[-1]["runID"]))
         if self.job.reference == "peer" and self.begins("peer"):
             self.run_peer()
         if self.job.reference == "given answers" and self.begins("peer"):

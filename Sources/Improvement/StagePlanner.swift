@@ -51,6 +51,8 @@ struct StagePlanner: Sendable {
     var alternatives = 0
     /// Whether the stages continue a result.
     var continues = false
+    /// Whether predictors compete, so that the first stage may begin with a brief trial.
+    var isContested = false
     /// Whether the gate keeps whatever is ahead in greedy answers, and leaves the proof to the final test.
     ///
     /// It is false for improvements of earlier releases, which resume without the rules that depend on it.

@@ -10,25 +10,25 @@ import Testing
 @Suite("Rounds on the given answers")
 struct GivenAnswerRoundTests {
     /// The planner for 80 given answers, of which six passes are 60 steps and take 53 s.
-    private func planner(unsolved: Int = 400, limit: Double = 3_600) -> StagePlanner {
+    private func planner(unsolved: Int = 400, heldOut: Int = 100, limit: Double = 3_600) -> StagePlanner {
         var planner = StagePlanner(
-            kind: .objects, given: 80, unsolved: unsolved, unlabelled: 0, heldOut: 100, testRows: 300, isOpenEnded: false,
+            kind: .objects, given: 80, unsolved: unsolved, unlabelled: 0, heldOut: heldOut, testRows: 300, isOpenEnded: false,
             defaults: TrainingDefaults(settings: TrainingDefaults.adapter, rate: 1e-3, batch: 8),
             costs: RowCosts(forward: 0.05, promptTokens: 20, responseTokens: 10, limit: 20, space: .open), limit: limit)
         planner.choosesByValidation = true
         return planner
     }
 
-    /// The plans of the stages if the gate answers so, and each step takes as long as expected.
-    private func plans(of planner: StagePlanner, promotions: [Bool]) throws -> [StagePlan] {
+    /// The plans of the stages if the gate answers so, each step takes as long as expected, and each gate ten seconds.
+    private func plans(of planner: StagePlanner, promotions: [Bool], accuracy: Double = 0.5) throws -> [StagePlan] {
         var (plans, stages, left) = ([StagePlan](), [ImprovementResult.Stage](), planner.limit)
         for isPromoted in promotions {
-            guard case .success(let plan) = planner.next(after: stages, left: left, gateSpent: 0) else { break }
+            guard case .success(let plan) = planner.next(after: stages, left: left, gateSpent: 10 * Double(stages.count)) else { break }
             let steps = try #require(plan.settings["recipe.steps"].flatMap { Double($0) })
-            let seconds = min(plan.training, steps * planner.costs.step(rows: 8))
+            let seconds = min(plan.training, steps * planner.costs.step(rows: 8)) + 10
             let json = """
                 {"recipe":"\(plan.recipe)","source":"","runID":"","isPromoted":\(isPromoted),"reason":"","n":100,"before":0.1,\
-                "after":0.5,"seconds":\(seconds),"command":""}
+                "after":\(accuracy),"seconds":\(seconds),"command":""}
                 """
             stages.append(try JSONDecoder().decode(ImprovementResult.Stage.self, from: Data(json.utf8)))
             plans.append(plan)
@@ -51,20 +51,33 @@ struct GivenAnswerRoundTests {
         #expect(plans.map { $0.settings["gate.minimumImprovement"] } == [nil, "0.0001", "0.0001", "0.0001"])
     }
 
+    @Test("go on at a tie while no held-out row is right")
+    func nothingRight() throws {
+        let second = try plans(of: planner(), promotions: [true, true], accuracy: 0)[1]
+        #expect(second.recipe == "sft" && second.settings["gate.minimumImprovement"] == nil)
+    }
+
+    @Test("are never planned without a second one", arguments: Array(stride(from: 200.0, through: 1_000, by: 50)))
+    func secondRound(limit: Double) throws {
+        let steps = try steps(of: planner(limit: limit), promotions: [true, true])
+        #expect(steps == ["60", "60"] || steps.first == "150")
+    }
+
     @Test("end when they have had their share of the time, even if they still gain")
     func share() throws {
         let promotions = Array(repeating: true, count: 7)
         #expect(try steps(of: planner(), promotions: promotions) == ["60", "60", "120", "240", "480"])
-        #expect(try steps(of: planner(limit: 900), promotions: promotions) == ["60", "60", "120"])
+        #expect(try steps(of: planner(limit: 1_200), promotions: promotions) == ["60", "60", "120"])
     }
 
     @Test("give way to one stage if time or validation rows cannot decide, or no self-teaching follows")
     func oneStage() throws {
-        var (slowGates, continued) = (planner(), planner())
+        var (slowGates, continued, contested) = (planner(), planner(), planner())
         slowGates.costs = RowCosts(forward: 2, promptTokens: 20, responseTokens: 10, limit: 20, space: .open)
         slowGates.costs.training = planner().costs.training
         continued.continues = true
-        for planner in [planner(limit: 200), planner(unsolved: 0), slowGates, continued] {
+        contested.isContested = true
+        for planner in [planner(limit: 200), planner(unsolved: 0), planner(heldOut: 20), slowGates, continued, contested] {
             #expect(try steps(of: planner, promotions: [true, true]) == ["150"])
         }
     }

@@ -72,7 +72,9 @@ struct SelfTeachingTests {
         result.stages = [try stage("sft"), try stage("sft"), try stage("online-rft")]
         #expect(result.text().contains("The given answers alone had 2 s, and may reach more with all the time."))
         result.stages.insert(try stage("sft", isKept: false), at: 2)
-        #expect(result.text().contains("The given answers alone were trained on until that stopped gaining on 100 held-out rows."))
+        #expect(result.text().contains("may reach more"), "the refused stage has gained")
+        result.stages[2].measured = ImprovementResult.Stage.Measured(before: 0.5, after: 0.5)
+        #expect(result.text().contains("More training on the given answers alone gained nothing on 100 held-out rows."))
         #expect(!result.text().contains("may reach more") && result.html.contains("by round"))
     }
 

@@ -154,6 +154,7 @@ final class WeightContender: LastContender {
         planner.earlier = record.stages.map(\.summary).filter(\.writesNotes)
         planner.encoder = record.request.encoderName
         planner.continues = open.start != nil
+        planner.isContested = record.contest != nil
         planner.endsLoops = mayLoop
         planner.mayApproximate = model.precision == .fastest && model.trained.policy is EmbeddedPolicy
         planner.overrides = model.overrides

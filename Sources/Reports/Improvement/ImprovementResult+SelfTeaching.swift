@@ -36,8 +36,9 @@ extension ImprovementResult {
     /// A further sentence if a language model has won: whether validation or the plan ended its training on the given answers.
     private var controlCaveat: String {
         guard winner == nil, fineTuning.contains(where: \.isPromoted), let last = fineTuning.last else { return "" }
-        guard last.isPromoted else {
-            return " The given answers alone were trained on until that stopped gaining on \(counted(last.n, "held-out row"))."
+        // A safety check may have refused a stage that gained.
+        if !last.isPromoted && (last.measured?.after ?? last.after) <= (last.measured?.before ?? last.before) {
+            return " More training on the given answers alone gained nothing on \(counted(last.n, "held-out row"))."
         }
         let seconds: Double = fineTuning.filter(\.isPromoted).map(\.seconds).reduce(0, +)
         return " The given answers alone had \(Figures.seconds(seconds)), and may reach more with all the time."
