@@ -104,6 +104,9 @@ class TunedMeasurement(ArmMeasurement):
 
 def measurement(setting: str, arm: str, seed: int, options: argparse.Namespace) -> Measurement:
     """The run of an arm; with all answers, and the same time, model and test rows, it is a recorded one of `bench-improve`."""
+    if arm != TAUGHT:
+        # These arms learn only given answers, so a checked setting takes them from its plain setting.
+        setting = setting.removesuffix("-checked")
     job = JOBS.get(setting)
     if arm == ALL and job is not None and job.minutes == options.minutes and not options.validation and not options.model:
         shared = {"only": OURS, "record": RECORDS / "ceilings.json"}

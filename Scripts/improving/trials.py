@@ -141,8 +141,8 @@ TRIALS = {
         CHECKED,
         setting="few-sums-checked",
         data="MAWPS with 60 given equations, and a verifier program for 300 other rows",
-        baseline=(),
-        plain=(*varied(CHECKED_RFT, "learningRate", 3e-4), STORE),
+        baseline=varied(CHECKED_RFT, "learningRate", 3e-4),
+        plain=(STORE,),
     ),
     "repairs": Trial(
         "geography",
