@@ -28,11 +28,14 @@ extension StagePlanner {
         return retriesGivenAnswers ? (fineTuning(rate: 0.3), 1) : nil
     }
 
-    /// The next round of self-teaching: one search, and then each further method until the gate refuses it.
+    /// The next round of self-teaching: one search or store of successes, and then each further method until the gate refuses it.
     private func selfTeachingCandidate(after stages: Stages, seconds: Double) -> Candidate? {
         let share = roundShare(of: seconds), roundSeconds = share * seconds
         if searches && stages.runs(of: HardEM.self).isEmpty { return (solutionSearch(seconds: roundSeconds), share) }
         let knowsTheForm = continues || stages.hasKeptAny
+        if knowsTheForm && !stages.hasSelfTaught && storesSuccesses(within: roundSeconds) {
+            return (storedSuccesses(seconds: roundSeconds), share)
+        }
         if ranksDrafts && knowsTheForm && !stages.hasRefused(RankedDrafts.self) { return (rankedDrafts(seconds: roundSeconds), share) }
         // Rejection sampling and pseudo-labels take turns, and the former leaves half of the time to the latter.
         let mayLabel = usesPseudoLabels && !stages.hasRefused(PseudoLabels.self)
@@ -58,6 +61,15 @@ extension StagePlanner {
 
     /// Whether solutions are searched for; with fewer results, the stage would mostly repeat the given answers.
     var searches: Bool { isSearchable && choosesByValidation && unsolved >= Job.fewestIncomplete(besides: given) }
+
+    /// Whether the model keeps its right responses and learns them again, which needs time for several passes.
+    ///
+    /// This was measured only on short rows that a program checks (docs/background/measuring-self-teaching.md).
+    private func storesSuccesses(within seconds: Double) -> Bool {
+        guard choosesByValidation, trainsAdapter, !isOpenEnded, !isSearchable, given > 0, costs.tokens <= 128 else { return false }
+        let sampling: Double = Double(unsolved) * (costs.answer + 3 * costs.sample)
+        return unsolved >= Job.fewestIncomplete(besides: given) && sampling + 3 * Double(given + unsolved) * costs.training <= seconds
+    }
 
     /// Whether drafts for the rows without an answer are ranked by their omissions.
     var ranksDrafts: Bool { restatesPrompts && choosesByValidation && unlabelled >= Job.fewestIncomplete(besides: given) }

@@ -53,6 +53,13 @@ extension StagePlanner {
             ])
     }
 
+    /// The same passes without a search: the model samples until it has a right response to a row, and keeps that.
+    func storedSuccesses(seconds: Double) -> StagePlan {
+        var settings = solutionSearch(seconds: seconds).settings
+        settings["recipe.tries"] = "0"
+        return StagePlan(recipe: HardEM.card.slug, source: "a store of its own verified answers", settings: settings)
+    }
+
     func rankedDrafts(seconds: Double) -> StagePlan {
         let rows = batch(within: 4...16, seconds: seconds, samples: 7)
         return StagePlan(

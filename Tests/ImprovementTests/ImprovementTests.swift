@@ -315,6 +315,24 @@ struct StagePlannerTests {
         #expect(tries == ["2000", "0"])
     }
 
+    @Test("successes are stored once, if the responses are short and the time allows three passes")
+    func store() throws {
+        func planner(_ kind: JobKind = .text, unsolved: Int) -> StagePlanner {
+            var planner = self.planner(kind, given: 80, unsolved: unsolved, isAdapted: true)
+            planner.choosesByValidation = true
+            return planner
+        }
+        let promotions = [true, false, true, false]
+        #expect(try recipes(of: planner(unsolved: 400), promotions: promotions) == ["sft", "sft", "hard-em", "online-rft"])
+        var long = planner(unsolved: 400)
+        long.costs = RowCosts(forward: 0.05, promptTokens: 20, responseTokens: 200, limit: 300, space: .open)
+        for other in [planner(unsolved: 4_000), planner(unsolved: 18), planner(.math, unsolved: 400), long] {
+            #expect(try recipes(of: other, promotions: promotions) == ["sft", "sft", "online-rft", "online-rft"])
+        }
+        let tuned = [try stage("sft"), try stage("sft", isPromoted: false)]
+        #expect(try planner(unsolved: 400).next(after: tuned, left: 900, gateSpent: 0).get().settings["recipe.tries"] == "0")
+    }
+
     @Test("drafts are ranked while that gains, if the given texts restate their prompts")
     func rankedDrafts() throws {
         var planner = planner(.text, given: 80, unlabelled: 200)
