@@ -4,6 +4,7 @@
 import argparse
 import json
 import random
+import re
 from collections.abc import Iterator
 from typing import Any
 
@@ -27,6 +28,7 @@ REQUESTS = [
 ]
 # Kinds of different groups that contradict each other all the same.
 CONFLICTS = [{"json", name} for name in ("no-comma", "postscript", "ending", "quotation")] + [{"ending", "forbidden"}]
+VALIDATION_ROWS = 200
 
 
 def draw_kinds(generator: random.Random) -> list[str]:
@@ -46,12 +48,25 @@ def rows(count: int, seed: int) -> Iterator[dict[str, Any]]:
         yield {"prompt": generator.choice([" ", "\n"]).join(parts), "topic": topic, "constraints": json.dumps(constraints)}
 
 
+def with_splits(drawn: Iterator[dict[str, Any]]) -> list[dict[str, Any]]:
+    """The distinct rows. The first ones validate, unless a training row equals them but for case, spacing or punctuation."""
+
+    def folded(row: dict[str, Any]) -> str:
+        return re.sub(r"\W", "", row["prompt"].lower())
+
+    distinct = list({row["prompt"]: row for row in drawn}.values())
+    count = min(VALIDATION_ROWS, len(distinct) // 5)
+    train = [row | {"split": "train"} for row in distinct[count:]]
+    trained = {folded(row) for row in train}
+    return train + [row | {"split": "validation"} for row in distinct[:count] if folded(row) not in trained]
+
+
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
     parser.add_argument("--count", type=int, default=4200, help="requests (default: %(default)s)")
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
-    for row in rows(options.count, options.seed):
+    for row in with_splits(rows(options.count, options.seed)):
         print(json.dumps(row))
 
 

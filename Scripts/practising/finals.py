@@ -148,7 +148,7 @@ class FinalTest:
         return ["--model", trained["model"], "--adapter", str(adapter), "--conversation", trained["conversation"]]
 
     def measure(self, bench: Bench) -> Row:
-        verdicts = reading(bench, self.test, self.model(bench), bench.work / self.final.name, cores=1)
+        verdicts = reading(bench, self.test, self.model(bench), bench.work / self.final.name, CORES)
         return {"final": self.final.name, "test": self.test.name, "control": self.control.name, "verdicts": verdicts}
 
 

@@ -65,7 +65,11 @@ def with_validation(rows: list[Row]) -> Rows:
 
 
 def constrained_requests(_: Path) -> Rows:
-    return with_validation(printed_rows(INSTRUCTIONS / "make.py"))
+    """The example's rows in its own splits, so that a final is the example's command."""
+    splits: dict[str, list[Row]] = {"train": [], "validation": []}
+    for row in printed_rows(INSTRUCTIONS / "make.py"):
+        splits[row.pop("split")].append(row)
+    return splits["train"], splits["validation"]
 
 
 def gsm8k(path: Path) -> list[Row]:
