@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from .arms import ALL, GIVEN, SETTINGS, TAUGHT, CheckedSetting, Setting
+from .arms import ALL, GIVEN, SETTINGS, TAUGHT, Setting
 from .jobs import JOBS, LARGER
 from .trial_rows import CalculatorSetting, CreditSetting, GraphSetting, RecordedSetting, VariedSetting
 
@@ -12,7 +12,7 @@ PROMISING_LEAD = 2
 CONFIRMING_SEEDS = (1, 2, 3)
 VALIDATION_SHARE = 0.35
 
-CHECKED_SUMS = CheckedSetting(replace(JOBS["sums"], answer="solution", test_rows=250), 60, source="equation")
+CHECKED_SUMS = replace(SETTINGS["sums-checked"], job=replace(SETTINGS["sums-checked"].job, test_rows=250))
 # The settings of the self-teaching benchmark, with as many test rows as a trial can afford.
 TRIAL_SETTINGS = {
     "geography": SETTINGS["geography"],

@@ -98,8 +98,8 @@ extension Job {
         if header.kind.traits.search == .byEnumeration && header.verifier == nil { return false }
         let given = answered(.train).filter { $0.response != nil }
         if given.isEmpty { return true }
-        guard let verifier = header.verifier else { return header.kind.traits.isDerivedInSteps && !hasWorkedSolutions }
-        return VerifierName(verifier)?.kind.card.judge == .program && given.allSatisfy(\.isAnswerAlone)
+        if header.verifier == nil { return header.kind.traits.isDerivedInSteps && !hasWorkedSolutions }
+        return header.hasVerifierProgram && given.allSatisfy(\.isAnswerAlone)
             && 2 * given.count(where: { $0.shownAnswer.count <= Self.longestBareResult }) > given.count
     }
 

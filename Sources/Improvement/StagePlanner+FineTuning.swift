@@ -42,14 +42,19 @@ extension StagePlanner {
         return max(1, Int(min(max(passes.usual * perPass, enoughForFewRows), Double(CountLimits.items))))
     }
 
+    /// The seconds of so many steps on whole batches.
+    func seconds(ofSteps steps: Int) -> Double { Double(steps) * costs.step(rows: defaults.batch) }
+
+    /// The steps on a smaller batch that train on as many rows as so many steps on whole batches.
+    func scaledSteps(_ steps: Int, forBatch batch: Int) -> Int { min(CountLimits.items, steps * defaults.batch / batch) }
+
     /// The settings that halve an adapter's batches while the time or the texts allow fewer than 200 steps.
     ///
     /// docs/background/measuring-improve.md has the validation losses.
     private func smallerBatches(seconds: Double) -> [String: String] {
         let batch = fittingBatch(seconds: seconds)
         if batch == defaults.batch { return [:] }
-        let steps = min(CountLimits.items, fineTuningSteps * defaults.batch / batch)
-        return ["recipe.sequencesPerStep": "\(batch)", "recipe.steps": "\(steps)"]
+        return ["recipe.sequencesPerStep": "\(batch)", "recipe.steps": "\(scaledSteps(fineTuningSteps, forBatch: batch))"]
     }
 
     /// The optimiser and the higher rate of a new adapter in at most 1,000 steps; the rate falls with the batch's square root.

@@ -32,7 +32,7 @@ extension StagePlanner {
         guard seconds(ofSteps: steps) <= plan.training else { return nil }
         setGate(of: &plan, after: stages)
         // A model that has nothing right yet may only need more steps.
-        if (last.measured?.after ?? last.after) > 0 { plan.settings["gate.minimumImprovement"] = Self.anyGain }
+        if last.scoreAfter > 0 { plan.settings["gate.minimumImprovement"] = Self.anyGain }
         adjustFineTuning(&plan, isFirstStage: false)
         setSteps(of: &plan, to: steps)
         return plan
@@ -47,11 +47,9 @@ extension StagePlanner {
         return heldOut >= Self.roundRows.fewest && needed <= Self.roundGateShare * gateSeconds
     }
 
-    private func seconds(ofSteps steps: Int) -> Double { Double(steps) * costs.step(rows: defaults.batch) }
-
     /// Lets a plan train on as many rows as so many steps on whole batches would.
     private func setSteps(of plan: inout StagePlan, to steps: Int) {
         let batch: Int = plan.settings["recipe.sequencesPerStep"].flatMap { Int($0) } ?? defaults.batch
-        plan.settings["recipe.steps"] = "\(min(CountLimits.items, steps * defaults.batch / batch))"
+        plan.settings["recipe.steps"] = "\(scaledSteps(steps, forBatch: batch))"
     }
 }

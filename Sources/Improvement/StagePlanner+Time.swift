@@ -80,7 +80,7 @@ extension StagePlanner {
         guard choosesByValidation, !continues else { return 0 }
         // Neither given preferences nor the search for equations need right samples from the model.
         if kind == .preferences || searches && kind.traits.search == .byEnumeration { return 0 }
-        let share = Double(min(40, fineTuningSteps)) * costs.step(rows: defaults.batch) / max(seconds, 1e-9)
+        let share = self.seconds(ofSteps: min(40, fineTuningSteps)) / max(seconds, 1e-9)
         return share > 0.5 ? 1 : share
     }
 

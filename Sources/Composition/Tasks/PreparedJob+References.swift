@@ -12,7 +12,7 @@ extension PreparedJob {
     ///
     /// - Throws: `CancellationError`.
     package mutating func unlearnReferences(host: ProgramHost) async throws {
-        guard let name = job.header.verifier, VerifierName(name)?.kind.card.judge == .program, job.header.harness == nil,
+        guard let name = job.header.verifier, job.header.hasVerifierProgram, job.header.harness == nil,
             job.header.kind.traits.hasPlainAnswers
         else { return }
         // A column `solution` holds responses for an executable, but TRL's functions take their reference from it.
@@ -46,11 +46,9 @@ extension PreparedJob {
         let rows = job.rows
         let bare = rows.indices.filter { rows[$0].response != nil && rows[$0].isAnswerAlone }
         guard job.header.hasCheckedSolutions, job.header.labels.isEmpty,
-            Job.practises(unsolved: bare.count, besides: rows.count(where: \.hasSolution))
+            let note = Job.practiceNote(unsolved: bare.count, besides: rows.count(where: \.hasSolution), column: "solution")
         else { return }
-        withdrawResponses(
-            at: bare, keepsLabels: true,
-            note: "\(bare.count) rows have no 'solution', so the model looks for its own; to learn bare answers, delete that column")
+        withdrawResponses(at: bare, keepsLabels: true, note: note)
     }
 
     /// Whether the program accepts the responses of some rows, by their indices; nil if it gives no verdict on one.

@@ -230,7 +230,7 @@ final class WeightContender: LastContender {
             let duel = try await Duel(answers, known: kept.known, against: leader, seconds: trial.seconds / 4, cache: evaluations, in: open)
             let (reached, target) = (duel.scoring.value(of: duel.challenger), duel.scoring.value(of: duel.leader))
             let start = await BriefTrial.start(
-                base: stage.measured?.before ?? stage.before, on: duel.challenger.map(\.problem), of: open.job, baselines: open.baselines())
+                base: stage.scoreBefore, on: duel.challenger.map(\.problem), of: open.job, baselines: open.baselines())
             let error = duel.scoring.standardError(of: duel.challenger, against: duel.leader)
             isCatchingUp = BriefTrial.isCatchingUp(start: start, reached: reached, predictor: target, standardError: error)
             environment.notify(

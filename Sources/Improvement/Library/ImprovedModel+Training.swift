@@ -154,7 +154,7 @@ extension ImprovedModel {
             guard try store.winner(named: id) != nil else { return stage?.runID }
             guard let stage, let predicted = record.contest?.savedValue else { return id }
             // A gate may have read few rows, so the stage must lead by two of their largest possible standard errors.
-            let lead = (stage.measured?.after ?? stage.after) - predicted
+            let lead = stage.scoreAfter - predicted
             return lead > 1 / Double(stage.n).squareRoot() ? stage.runID : id
         }
     }

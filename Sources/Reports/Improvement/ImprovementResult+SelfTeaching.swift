@@ -37,7 +37,7 @@ extension ImprovementResult {
     private var controlCaveat: String {
         guard winner == nil, fineTuning.contains(where: \.isPromoted), let last = fineTuning.last else { return "" }
         // A safety check may have refused a stage that gained.
-        if !last.isPromoted && (last.measured?.after ?? last.after) <= (last.measured?.before ?? last.before) {
+        if !last.isPromoted && last.scoreAfter <= last.scoreBefore {
             return " More training on the given answers alone gained nothing on \(counted(last.n, "held-out row"))."
         }
         let seconds: Double = fineTuning.filter(\.isPromoted).map(\.seconds).reduce(0, +)
@@ -69,8 +69,8 @@ extension ImprovementResult {
         if !fineTuning.isEmpty, !fineTuning.contains(where: \.isPromoted) { return nil }
         let own = stages.filter { $0.isSelfTeaching && !$0.replacesFineTuning }
         guard let first = own.first else { return nil }
-        let start: Double = first.measured?.before ?? first.before
-        let points: [(value: Double, isKept: Bool)] = [(start, true)] + own.map { ($0.measured?.after ?? $0.after, $0.isPromoted) }
+        let start: Double = first.scoreBefore
+        let points: [(value: Double, isKept: Bool)] = [(start, true)] + own.map { ($0.scoreAfter, $0.isPromoted) }
         let rounds = points.map { RoundsPlot.Round(value: $0.value, text: Figures.percent($0.value), isKept: $0.isKept) }
         return RoundsPlot(rounds: rounds, measure: first.measured == nil ? accuracyName : primary(after).name, n: own.map(\.n).min() ?? 0)
     }

@@ -61,6 +61,11 @@ public struct ImprovementResult: Sendable, Hashable, Codable {
         /// The number of rows without a response for which the stage found one, which `export --problems` writes; nil if there are none.
         public package(set) var foundResponses: Int?
 
+        /// The job's primary measure before the stage, or else the accuracy.
+        package var scoreBefore: Double { measured?.before ?? before }
+        /// The job's primary measure after the stage, or else the accuracy.
+        package var scoreAfter: Double { measured?.after ?? after }
+
         /// The values of the job's primary measure before and after a stage.
         package struct Measured: Sendable, Hashable, Codable {
             /// The value for the model that the stage began with.

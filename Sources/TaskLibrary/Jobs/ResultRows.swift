@@ -24,9 +24,8 @@ struct ResultRows {
             }
             let solved = areSolved.count { $0 }
             let unsolved = areSolved.count - solved
-            guard Job.practises(unsolved: unsolved, besides: solved) else { return }
-            arePractised = true
-            note = "\(unsolved) rows have no '\(column)', so the model looks for its own; to learn bare answers, delete that column"
+            note = Job.practiceNote(unsolved: unsolved, besides: solved, column: column)
+            arePractised = note != nil
         }
     }
 
@@ -47,15 +46,20 @@ extension JobColumns {
 }
 
 extension Job.Header {
+    /// Whether a program of the user's checks the responses.
+    package var hasVerifierProgram: Bool { verifier.flatMap { VerifierName($0) }?.kind.card.judge == .program }
+
     /// Whether the file has a column of solutions, which the user's verifier program checks.
-    package var hasCheckedSolutions: Bool { columns.solution != nil && verifier.flatMap { VerifierName($0) }?.kind.card.judge == .program }
+    package var hasCheckedSolutions: Bool { columns.solution != nil && hasVerifierProgram }
 }
 
 extension Job {
-    /// Whether so many solutions show that steps are wanted, and enough rows lack one to be practised.
+    /// The note that rows without a solution are practised; nil if they are too few, or if too few solutions show that steps are wanted.
     ///
     /// A few remarks in a large file do not show it.
-    package static func practises(unsolved: Int, besides solved: Int) -> Bool {
-        solved >= max(fewestIncomplete, (solved + unsolved) / 50) && unsolved >= fewestIncomplete(besides: solved)
+    package static func practiceNote(unsolved: Int, besides solved: Int, column: String) -> String? {
+        let wantsSteps: Bool = solved >= max(fewestIncomplete, (solved + unsolved) / 50)
+        guard wantsSteps, unsolved >= fewestIncomplete(besides: solved) else { return nil }
+        return "\(unsolved) rows have no '\(column)', so the model looks for its own; to learn bare answers, delete that column"
     }
 }
