@@ -22,19 +22,26 @@ class Bars:
     scores: tuple[float, float, float]
 
 
-def picture(groups: list[Bars]) -> str:
-    """A bar chart in SVG, on a white ground so that it can be read on a dark page too."""
-    height = TOP + GROUP * len(groups)
-    summary = "; ".join(f"{group.title}: {group.scores[0]:.1f} % to {group.scores[1]:.1f} %" for group in groups)
-    parts = [
+def framed(title: str, summary: str, height: int, parts: list[str]) -> str:
+    """A picture in SVG, on a white ground so that it can be read on a dark page too."""
+    start = [
         f'<svg xmlns="http://www.w3.org/2000/svg" viewBox="0 0 {WIDTH} {height}" width="{WIDTH}" height="{height}" role="img"'
         ' font-family="sans-serif" font-size="14" fill="#1f2328">',
-        f"<title>Accuracy on test rows</title><desc>{escape(summary)}</desc>",
+        f"<title>{title}</title><desc>{escape(summary)}</desc>",
         f'<rect width="{WIDTH}" height="{height}" fill="#fff"/>',
-        '<text x="12" y="26" font-weight="bold">Accuracy on test rows</text>',
+        f'<text x="12" y="26" font-weight="bold">{title}</text>',
     ]
-    for left, (name, colour) in zip((LEFT, LEFT + 205, LEFT + 365), ARMS, strict=True):
-        parts.append(f'<rect x="{left}" y="14" width="14" height="14" fill="{colour}"/><text x="{left + 20}" y="26">{name}</text>')
+    return "\n".join([*start, *parts, "</svg>\n"])
+
+
+def legend(left: int, name: str, colour: str) -> str:
+    return f'<rect x="{left}" y="14" width="14" height="14" fill="{colour}"/><text x="{left + 20}" y="26">{name}</text>'
+
+
+def picture(groups: list[Bars]) -> str:
+    """A bar chart in SVG."""
+    summary = "; ".join(f"{group.title}: {group.scores[0]:.1f} % to {group.scores[1]:.1f} %" for group in groups)
+    parts = [legend(left, name, colour) for left, (name, colour) in zip((LEFT, LEFT + 205, LEFT + 365), ARMS, strict=True)]
     for index, group in enumerate(groups):
         top = TOP + GROUP * index
         parts.append(f'<text x="12" y="{top + 24}" font-weight="bold">{escape(group.title)}</text>')
@@ -44,4 +51,4 @@ def picture(groups: list[Bars]) -> str:
             width = PIXELS_PER_POINT * score
             parts.append(f'<rect x="{LEFT}" y="{y}" width="{width:.0f}" height="{BAR - 2}" fill="{colour}"/>')
             parts.append(f'<text x="{LEFT + width + 6:.0f}" y="{y + 14}">{score:.1f} %</text>')
-    return "\n".join([*parts, "</svg>\n"])
+    return framed("Accuracy on test rows", summary, TOP + GROUP * len(groups), parts)
