@@ -63,7 +63,7 @@ def with_splits(drawn: Iterator[dict[str, Any]]) -> list[dict[str, Any]]:
 
 def main() -> None:
     parser = argparse.ArgumentParser(description=__doc__)
-    parser.add_argument("--count", type=int, default=4200, help="requests (default: %(default)s)")
+    parser.add_argument("--count", type=int, default=4200, help="requests to draw; repeated ones are left out (default: %(default)s)")
     parser.add_argument("--seed", type=int, default=1)
     options = parser.parse_args()
     for row in with_splits(rows(options.count, options.seed)):

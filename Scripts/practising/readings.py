@@ -10,6 +10,9 @@ from improving.jobs import Row, read_rows, write_rows
 from .experiments import Bench
 from .tests import Test
 
+# How the name of a model behind an API begins.
+ENDPOINT = "openai+"
+
 
 def once(saved: Path, work: Callable[[], Row]) -> Row:
     """The result of some work, which is done only if the file `saved` does not have it yet."""
@@ -27,7 +30,9 @@ def answers(bench: Bench, test: Test, rows: list[Row], model: list[str], folder:
         asked, responses = folder / f"{test.name}.jsonl", folder / f"{test.name}.responses.jsonl"
         write_rows(asked, rows)
         responses.unlink(missing_ok=True)
-        limits = ["--problems", str(len(rows)), "--maximum-tokens", str(test.maximum_tokens), "--precision", "fastest"]
+        limits = ["--problems", str(len(rows)), "--maximum-tokens", str(test.maximum_tokens)]
+        if not any(word.startswith(ENDPOINT) for word in model):
+            limits += ["--precision", "fastest"]
         result = bench.run("eval", "--test", asked, "--responses", responses, *model, *test.check, *limits, cores=cores)
         return {"cutOff": result.get("cutOff", 0), "responses": {row["prompt"].strip(): row for row in read_rows(responses)}}
 

@@ -177,6 +177,14 @@ def final_table(entries: dict[str, Row]) -> list[str]:
     return table("final | test | n | control | result | gain | gain in content | cut off in each | unscorable in each", rows)
 
 
+def export_table(entries: dict[str, Row]) -> list[str]:
+    rows: list[list[object]] = []
+    for entry in (entry for entry in entries.values() if "exported" in entry):
+        adapter, exported = entry["adapter"]["right"], entry["exported"]["right"]
+        rows.append([entry["name"], len(adapter), accuracy(adapter), accuracy(exported), gain(exported, adapter)])
+    return table("export | n | adapter | GGUF in llama.cpp | difference", rows)
+
+
 def tables(entries: dict[str, Row]) -> str:
     lines = ["| screen | n | greedy | pass@1 | pass@8 |", "|---|--:|---|---|---|"]
     for entry in (entry for entry in entries.values() if "passAtK" in entry):
@@ -193,5 +201,5 @@ def tables(entries: dict[str, Row]) -> str:
         cells += [gain(entry[key], base[key]) if base and "recipe" in entry and key in entry else "" for key in ("right", "content")]
         cells += [f"{entry[key]:,}" if key in entry else "" for key in ("characters", "tokensSampled", "tokensTrained")]
         lines.append(f"| {entry['name']} | {' | '.join(cells)} | {entry['seconds'] / 60:.0f} |")
-    others = (answering_tables, timing_table, race_table, peer_table, lead_table, prompt_table, course_tables, final_table)
+    others = (answering_tables, timing_table, race_table, peer_table, lead_table, prompt_table, course_tables, final_table, export_table)
     return "\n".join(lines + [line for other in others for line in other(entries)])
