@@ -1,4 +1,4 @@
-"""Draws the README's picture of the self-teaching benchmark."""
+"""Draws the README's bar chart of the self-teaching benchmark."""
 
 from dataclasses import dataclass
 from xml.sax.saxutils import escape

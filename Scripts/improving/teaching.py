@@ -27,7 +27,7 @@ EPISODES_AT_ONCE = 16
 EPOCHS = (3, 6, 12, 24)
 TUNING_ROWS = 200
 ONE_CORE = ("--cores", "1")
-# The settings in the README's picture, with their captions.
+# The settings in the README's bar chart, with their captions.
 PICTURED = {
     "sums": ("Word problems", "60 equations given"),
     "geography": ("Questions in SQL", "100 queries given"),

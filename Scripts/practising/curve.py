@@ -1,4 +1,4 @@
-"""Draws the README's picture: the accuracy on the validation rows over the time of a final and of its replication."""
+"""Draws the README's curve: the accuracy on the validation rows over the time of a final and of its replication."""
 
 from dataclasses import dataclass
 
@@ -8,10 +8,11 @@ from improving.picture import framed, legend
 from .finals import Final, Replication
 from .record import required
 
+SETTING = "instructions"
 HEIGHT = 300
 LEFT, RIGHT, TOP, BOTTOM = 56, 730, 50, 250
 MINUTES = range(0, 121, 20)
-PERCENT = range(20, 81, 20)
+PERCENT = range(0, 101, 25)
 COLOURS = ("#1f6feb", "#bc4c00")
 
 
@@ -55,17 +56,17 @@ def axes() -> list[str]:
     return parts
 
 
-def curve(setting: str) -> str:
+def curve() -> str:
     """A line chart in SVG."""
-    runs = [required(run.name, by="the picture") for run in (Final(setting), Replication(setting))]
+    runs = [required(run.name, by="the picture") for run in (Final(SETTING), Replication(SETTING))]
     lines = [points(run["stages"]) for run in runs]
-    summary = "; ".join(f"seed {seed}: {line[0].accuracy:.1f} % to {line[-1].accuracy:.1f} %" for seed, line in enumerate(lines, 1))
+    summary = "; ".join(f"run {number}: {line[0].accuracy:.1f} % to {line[-1].accuracy:.1f} %" for number, line in enumerate(lines, 1))
     parts = axes()
     for index, (line, colour) in enumerate(zip(lines, COLOURS, strict=True)):
-        parts.append(legend(RIGHT - 190 + 110 * index, f"seed {index + 1}", colour))
+        parts.append(legend(RIGHT - 190 + 110 * index, f"run {index + 1}", colour))
         path = " ".join(f"{x(point.minutes)},{y(point.accuracy)}" for point in line)
         parts.append(f'<polyline points="{path}" fill="none" stroke="{colour}" stroke-width="2"/>')
         for point in line:
             title = f"<title>{point.accuracy:.1f} % of {point.rows} rows</title>"
             parts.append(f'<circle cx="{x(point.minutes)}" cy="{y(point.accuracy)}" r="4" fill="{colour}">{title}</circle>')
-    return framed("Accuracy on validation rows", summary, HEIGHT, parts)
+    return framed("Accuracy on generated requests", summary, HEIGHT, parts)

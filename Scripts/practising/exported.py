@@ -32,8 +32,9 @@ class ExportTest:
         test, folder = validation(self.setting), bench.work / self.final.name
         adapter = reading(bench, test, FinalTest(self.final, test).model(bench), folder, CORES)
         file, port = folder / "model.gguf", free_port()
-        if not file.exists():
-            bench.run("export", "last", "--gguf", file, "--store", folder / "store", cores=CORES)
+        file.unlink(missing_ok=True)
+        file.with_suffix(".Modelfile").unlink(missing_ok=True)
+        bench.run("export", "last", "--gguf", file, "--store", folder / "store", cores=CORES)
         with serving([server, "-m", file, "--host", "127.0.0.1", "--port", port], port, "/health") as url:
             exported = reading(bench, test, ["--model", f"{ENDPOINT}{url}/v1#{file.name}"], folder / "gguf", CORES)
         return {"adapter": adapter, "exported": exported}
