@@ -10,7 +10,7 @@ from .record import required
 
 SETTING = "instructions"
 HEIGHT = 300
-LEFT, RIGHT, TOP, BOTTOM = 56, 730, 50, 250
+LEFT, RIGHT, TOP, BOTTOM = 66, 730, 50, 250
 MINUTES = range(0, 121, 20)
 PERCENT = range(0, 101, 25)
 COLOURS = ("#1f6feb", "#bc4c00")
