@@ -154,6 +154,7 @@ def goals(rows: list[Row], database: Path) -> list[Row]:
         return [json.loads(line) for line in lines(episodes=count)]
 
 
+CHECKED_SUMS = CheckedSetting(replace(JOBS["sums"], answer="solution"), 60, source="equation")
 SETTINGS = {
     "banking": Setting(JOBS["banking"], 10),
     "bookings": Setting(JOBS["bookings"], 200),
@@ -161,7 +162,7 @@ SETTINGS = {
     "geography": Setting(JOBS["geography"], 100),
     "sums": Setting(JOBS["sums"], 60),
     "geography-checked": CheckedSetting(replace(JOBS["geography"], answer="solution"), 100, source="query"),
-    "sums-checked": CheckedSetting(replace(JOBS["sums"], answer="solution"), 60, source="equation"),
+    "sums-checked": CHECKED_SUMS,
     "descriptions": Setting(JOBS["descriptions"], 100),
     "agent": Setting(replace(JOBS["geography"], kind="goals", answer="values"), 50),
 }

@@ -3,7 +3,7 @@
 from dataclasses import dataclass, field, replace
 from typing import Literal
 
-from .arms import ALL, GIVEN, SETTINGS, TAUGHT, Setting
+from .arms import ALL, CHECKED_SUMS, GIVEN, SETTINGS, TAUGHT, Setting
 from .jobs import JOBS, LARGER
 from .trial_rows import CalculatorSetting, CreditSetting, GraphSetting, RecordedSetting, VariedSetting
 
@@ -12,7 +12,7 @@ PROMISING_LEAD = 2
 CONFIRMING_SEEDS = (1, 2, 3)
 VALIDATION_SHARE = 0.35
 
-CHECKED_SUMS = replace(SETTINGS["sums-checked"], job=replace(SETTINGS["sums-checked"].job, test_rows=250))
+TRIAL_SUMS = replace(CHECKED_SUMS, job=replace(CHECKED_SUMS.job, test_rows=250))
 # The settings of the self-teaching benchmark, with as many test rows as a trial can afford.
 TRIAL_SETTINGS = {
     "geography": SETTINGS["geography"],
@@ -25,8 +25,8 @@ TRIAL_SETTINGS = {
     "varied": VariedSetting(replace(SETTINGS["agent"].job, test_rows=150), 50),
     "sums": Setting(replace(JOBS["sums"], test_rows=250), 60),
     "geography-checked": SETTINGS["geography-checked"],
-    "sums-checked": CHECKED_SUMS,
-    "few-sums-checked": replace(CHECKED_SUMS, most_unsolved=300),
+    "sums-checked": TRIAL_SUMS,
+    "few-sums-checked": replace(TRIAL_SUMS, most_unsolved=300),
     "graph": GraphSetting(JOBS["geography"], 30),
     "calculator": CalculatorSetting(replace(JOBS["sums"], test_rows=150), 60),
 }
