@@ -89,10 +89,15 @@ def ours(program: str, store: Path | None, name: str, conversations: list[Conver
     return answers
 
 
+def llama_server(server: str, file: Path) -> contextlib.AbstractContextManager[str]:
+    port = free_port()
+    return serving([server, "-m", file, "--host", "127.0.0.1", "--port", port], port, "/health")
+
+
 def llama(server: str, file: Path, conversations: list[Conversation], limit: int) -> list[Answer]:
     """A GGUF file has no field for the most tokens of a response, so that alone is passed."""
-    port, answers = free_port(), []
-    with serving([server, "-m", file, "--host", "127.0.0.1", "--port", port], port, "/health") as url:
+    answers = []
+    with llama_server(server, file) as url:
         for asked in conversations:
             text = request(url + "/apply-template", asked)["prompt"]
             tokens = request(url + "/tokenize", {"content": text, "add_special": True})["tokens"]

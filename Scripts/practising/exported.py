@@ -3,12 +3,12 @@
 import shutil
 from dataclasses import dataclass
 
-from exporting.programs import free_port, serving
+from exporting.programs import llama_server
 from improving.jobs import Row
 
 from .experiments import CORES, Bench
 from .finals import FINALS, REPLICATIONS, Cloning, Final, FinalTest
-from .readings import ENDPOINT, reading
+from .readings import reading
 from .tests import validation
 
 
@@ -31,12 +31,13 @@ class ExportTest:
             raise SystemExit(f"error: {self.name} needs llama-server on the PATH")
         test, folder = validation(self.setting), bench.work / self.final.name
         adapter = reading(bench, test, FinalTest(self.final, test).model(bench), folder, CORES)
-        file, port = folder / "model.gguf", free_port()
+        file = folder / "model.gguf"
         file.unlink(missing_ok=True)
         file.with_suffix(".Modelfile").unlink(missing_ok=True)
         bench.run("export", "last", "--gguf", file, "--store", folder / "store", cores=CORES)
-        with serving([server, "-m", file, "--host", "127.0.0.1", "--port", port], port, "/health") as url:
-            exported = reading(bench, test, ["--model", f"{ENDPOINT}{url}/v1#{file.name}"], folder / "gguf", CORES)
+        with llama_server(server, file) as url:
+            # A model behind an API accepts no other precision.
+            exported = reading(bench, test, ["--model", f"openai+{url}/v1#{file.name}"], folder / "gguf", CORES, precision="exact")
         return {"adapter": adapter, "exported": exported}
 
 

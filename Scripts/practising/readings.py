@@ -10,9 +10,6 @@ from improving.jobs import Row, read_rows, write_rows
 from .experiments import Bench
 from .tests import Test
 
-# How the name of a model behind an API begins.
-ENDPOINT = "openai+"
-
 
 def once(saved: Path, work: Callable[[], Row]) -> Row:
     """The result of some work, which is done only if the file `saved` does not have it yet."""
@@ -23,26 +20,24 @@ def once(saved: Path, work: Callable[[], Row]) -> Row:
     return result
 
 
-def answers(bench: Bench, test: Test, rows: list[Row], model: list[str], folder: Path, cores: int) -> Row:
+def answers(bench: Bench, test: Test, rows: list[Row], model: list[str], folder: Path, cores: int, precision: str) -> Row:
     """A model's greedy responses to a test with their verdicts, by prompt, and the number of those that were cut off."""
 
     def evaluate() -> Row:
         asked, responses = folder / f"{test.name}.jsonl", folder / f"{test.name}.responses.jsonl"
         write_rows(asked, rows)
         responses.unlink(missing_ok=True)
-        limits = ["--problems", str(len(rows)), "--maximum-tokens", str(test.maximum_tokens)]
-        if not any(word.startswith(ENDPOINT) for word in model):
-            limits += ["--precision", "fastest"]
+        limits = ["--problems", str(len(rows)), "--maximum-tokens", str(test.maximum_tokens), "--precision", precision]
         result = bench.run("eval", "--test", asked, "--responses", responses, *model, *test.check, *limits, cores=cores)
         return {"cutOff": result.get("cutOff", 0), "responses": {row["prompt"].strip(): row for row in read_rows(responses)}}
 
     return once(folder / f"{test.name}.json", evaluate)
 
 
-def reading(bench: Bench, test: Test, model: list[str], folder: Path, cores: int) -> Row:
+def reading(bench: Bench, test: Test, model: list[str], folder: Path, cores: int, precision: str = "fastest") -> Row:
     """The verdicts on a model's answers in the order of the prompts, with a digest of the prompts. The responses stay in the folder."""
     rows = test.make(bench.data)
-    answered = answers(bench, test, rows, model, folder, cores)
+    answered = answers(bench, test, rows, model, folder, cores, precision)
     prompts = sorted(answered["responses"])
     responses = [answered["responses"][prompt] for prompt in prompts]
     figures = {
