@@ -49,6 +49,7 @@ class Final:
 
     setting: str
     time: str = "2h"
+    cores: int = CORES
 
     @property
     def name(self) -> str:
@@ -66,7 +67,7 @@ class Final:
         """Trains the model, and returns its `id` in the store beside figures for the record."""
         train, held_out = SETTINGS[self.setting].make(bench.data)
         file = task_file(folder, train, held_out)
-        result = bench.run("improve", file, *self.options(folder), cores=CORES)
+        result = bench.run("improve", file, *self.options(folder), cores=self.cores)
         promotions = sum(stage["isPromoted"] for stage in result["stages"])
         figures = {"id": result["id"], "trainingSeconds": round(result["seconds"]["total"]), "promotions": promotions}
         return figures | course(result, folder / "store")
@@ -114,7 +115,7 @@ class Cloning(Final):
 
     def train(self, bench: Bench, folder: Path) -> Row:
         file = task_file(folder, *demonstrated_goals())
-        result = bench.run("run", "sft", "--task", file, *self.options(folder), cores=CORES)
+        result = bench.run("run", "sft", "--task", file, *self.options(folder), cores=self.cores)
         return {"id": result["runID"], "trainingSeconds": round(result["seconds"]["total"]), "promotions": result["promotions"]}
 
 
@@ -140,15 +141,17 @@ class FinalTest:
     def model(self, bench: Bench) -> list[str]:
         """The options that name the trained model; if no training was kept, that is the base itself."""
         trained = required(self.final.name, by=self.name)
-        if not trained["promotions"]:
+        if trained.get("promotions") == 0:
             return ["--model", trained["model"]]
         adapter = bench.work / self.final.name / "adapter"
         if not adapter.exists():
             raise SystemExit(f"error: {self.name} needs the adapter {adapter}; give --work the folder in which {self.final.name} ran")
-        return ["--model", trained["model"], "--adapter", str(adapter), "--conversation", trained["conversation"]]
+        # A peer has no gate, and trains with the model's own chat template.
+        conversation = ["--conversation", trained["conversation"]] if "promotions" in trained else []
+        return ["--model", trained["model"], "--adapter", str(adapter), *conversation]
 
     def measure(self, bench: Bench) -> Row:
-        verdicts = reading(bench, self.test, self.model(bench), bench.work / self.final.name, CORES)
+        verdicts = reading(bench, self.test, self.model(bench), bench.work / self.final.name, self.final.cores)
         return {"final": self.final.name, "test": self.test.name, "control": self.control.name, "verdicts": verdicts}
 
 

@@ -1,4 +1,4 @@
-"""The experiments with TRL's GRPO on puzzles. A clock limits them, so they need idle cores. Their names state their settings."""
+"""The trials of TRL's GRPO. A clock limits them, so they need idle cores. Their names state their settings."""
 
 import re
 import sys
@@ -10,12 +10,12 @@ from improving.measurement import saved_output
 
 from .experiments import Bench
 from .readings import base_reading, reading
-from .settings import GYM, HERE, SETTINGS
+from .settings import HERE, SETTINGS
 from .tests import validation
 
-FORM = "puzzles-trl-RATE-MINUTESm[-2cores][-Nproblems][-continuous][-seedN]"
+FORM = "(puzzles|instructions)-trl-RATE-MINUTESm[-2cores][-Nproblems][-continuous][-seedN]"
 NAME = re.compile(
-    r"puzzles-trl-(?P<rate>[1-9](?:\.\d+)?e-\d)-(?P<minutes>[1-9]\d*)m(?:-(?P<cores>[2-9])cores)?"
+    r"(?P<setting>puzzles|instructions)-trl-(?P<rate>[1-9](?:\.\d+)?e-\d)-(?P<minutes>[1-9]\d*)m(?:-(?P<cores>[2-9])cores)?"
     r"(?:-(?P<problems>[1-9]\d*)problems)?(?P<continuous>-continuous)?(?:-seed(?P<seed>\d+))?"
 )
 # The minutes after which the adapter is saved, besides the end.
@@ -27,17 +27,18 @@ class PeerTrial:
     """TRL's GRPO, and then the program's greedy answers to all validation rows with each checkpoint. No finished step is repeated."""
 
     name: str
+    setting: str
     minutes: int
     cores: int
     # Further options of trl_grpo.py.
     options: tuple[str, ...]
-    setting: str = "puzzles"
 
     def train(self, rows: Path, folder: Path) -> Row:
         setting = SETTINGS[self.setting]
         times = [minutes for minutes in CHECKPOINTS if minutes < self.minutes] + [self.minutes]
         command = ["env", f"PYTHONPATH={HERE.parent}", sys.executable, "-B", "-m", "practising.trl_grpo", str(rows), str(folder)]
-        command += ["--model", setting.model, "--reward", str(GYM / "reward.py"), "--maximum-tokens", str(setting.maximum_tokens)]
+        reward = setting.check[1].removeprefix("python:")
+        command += ["--model", setting.model, "--reward", reward, "--maximum-tokens", str(setting.maximum_tokens)]
         command += [*self.options, "--cores", str(self.cores), "--minutes", *map(str, times)]
         return saved_output(folder / "trained.json", command)
 
@@ -60,4 +61,4 @@ def peer_trial(name: str) -> PeerTrial | None:
         return None
     options = [f"--{key}={match[key]}" for key in ("rate", "problems", "seed") if match[key]]
     options += ["--continuous"] if match["continuous"] else []
-    return PeerTrial(name, int(match["minutes"]), int(match["cores"] or 1), tuple(options))
+    return PeerTrial(name, match["setting"], int(match["minutes"]), int(match["cores"] or 1), tuple(options))

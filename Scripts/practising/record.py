@@ -118,13 +118,13 @@ def peer_table(entries: dict[str, Row]) -> list[str]:
 
 
 def lead_table(entries: dict[str, Row]) -> list[str]:
-    """Each timed trial beside the last checkpoint of each trial of TRL on as many cores."""
+    """Each timed trial beside the last checkpoint of each trial of TRL with the same setting and as many cores."""
     last = {name: entry["checkpoints"][-1] for name, entry in entries.items() if "checkpoints" in entry}
     rows: list[list[object]] = [
         [ours, peer, *(gain(last[ours][key], last[peer][key]) for key in ("right", "content"))]
         for ours in last
         for peer in last
-        if "-timed-" in ours and "-trl-" in peer and entries[ours]["cores"] == entries[peer]["cores"]
+        if "-timed-" in ours and "-trl-" in peer and all(entries[ours][key] == entries[peer][key] for key in ("setting", "cores"))
     ]
     return table("timed | peer | lead | lead in content", rows)
 
@@ -174,6 +174,8 @@ def final_table(entries: dict[str, Row]) -> list[str]:
     rows = [row(entry["final"], entry, entries.get(entry["control"])) for entry in entries.values() if "final" in entry]
     if practised := entries.get("agent-final-new-goals"):
         rows.append(row("agent-final, with cloning as the control", practised, entries.get("agent-cloning-new-goals")))
+    for ours in (entry for entry in entries.values() if entry.get("final") == "instructions-one-core"):
+        rows.append(row("instructions-one-core, with TRL as the control", ours, entries.get(f"instructions-trl-tuned-{ours['test']}")))
     return table("final | test | n | control | result | gain | gain in content | cut off in each | unscorable in each", rows)
 
 

@@ -1,0 +1,63 @@
+"""The README's run beside TRL's GRPO, with one core each. Start both at the same time, on idle cores."""
+
+import shutil
+from dataclasses import dataclass
+from pathlib import Path
+
+from improving.jobs import Row
+
+from .experiments import Bench
+from .finals import Final, FinalTest
+from .peer import PeerTrial
+from .readings import once
+from .record import required
+from .settings import SETTINGS
+from .tests import TESTS, Test
+
+SETTING = "instructions"
+MINUTES = 120
+# The learning rates that TRL tries, each for this many minutes.
+RATES, TUNING_MINUTES = ("1e-5", "3e-5", "1e-4", "3e-4"), 30
+
+
+@dataclass(frozen=True)
+class OneCore(Final):
+    """A final on one core, which reads only its setting's own tests."""
+
+    cores: int = 1
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-one-core"
+
+    def tests(self) -> list[Test]:
+        return TESTS[self.setting]
+
+
+class TunedPeer(OneCore):
+    """TRL's GRPO at the learning rate whose trial had the most validation rows right."""
+
+    @property
+    def name(self) -> str:
+        return f"{self.setting}-trl-tuned"
+
+    def validation_score(self, rate: str) -> int:
+        trial = required(f"{self.setting}-trl-{rate}-{TUNING_MINUTES}m", by=self.name)
+        return str(trial["checkpoints"][-1]["right"]).count("1")
+
+    def train(self, bench: Bench, folder: Path) -> Row:
+        rate = max(RATES, key=self.validation_score)
+        trial = PeerTrial(self.name, self.setting, MINUTES, self.cores, (f"--rate={rate}",))
+        return {"rate": rate} | trial.measure(bench)
+
+    def measure(self, bench: Bench) -> Row:
+        folder = bench.work / self.name
+        trained = once(folder / "measured.json", lambda: self.train(bench, folder))
+        # `improve` keeps its best model on the validation rows, so TRL may too.
+        best = max(trained["checkpoints"], key=lambda checkpoint: checkpoint["right"].count("1"))
+        shutil.copytree(folder / f"step-{best['steps']}", folder / "adapter", dirs_exist_ok=True)
+        return {"model": SETTINGS[self.setting].model, "time": self.time, "testedSteps": best["steps"]} | trained
+
+
+SIDES = [OneCore(SETTING, f"{MINUTES}m"), TunedPeer(SETTING, f"{MINUTES}m")]
+SIDE_TESTS = [FinalTest(side, test) for side in SIDES for test in side.tests()]
