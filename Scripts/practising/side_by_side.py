@@ -9,7 +9,6 @@ from improving.jobs import Row
 from .experiments import Bench
 from .finals import Final, FinalTest
 from .peer import PeerTrial
-from .readings import once
 from .record import required
 from .settings import SETTINGS
 from .tests import TESTS, Test
@@ -52,7 +51,7 @@ class TunedPeer(OneCore):
 
     def measure(self, bench: Bench) -> Row:
         folder = bench.work / self.name
-        trained = once(folder / "measured.json", lambda: self.train(bench, folder))
+        trained = self.train(bench, folder)
         # `improve` keeps its best model on the validation rows, so TRL may too.
         best = max(trained["checkpoints"], key=lambda checkpoint: checkpoint["right"].count("1"))
         shutil.copytree(folder / f"step-{best['steps']}", folder / "adapter", dirs_exist_ok=True)
