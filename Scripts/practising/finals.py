@@ -50,6 +50,8 @@ class Final:
     setting: str
     time: str = "2h"
     cores: int = CORES
+    # Another final, which is a second control on the setting's own tests.
+    rival: "Final | None" = None
 
     @property
     def name(self) -> str:
@@ -79,6 +81,18 @@ class Final:
         if trained["promotions"]:
             trained["conversation"] = export_adapter(bench, name, folder)["usage"]["conversation"]
         return {"model": SETTINGS[self.setting].model, "time": self.time} | trained
+
+    def adapter_option(self, bench: Bench) -> list[str]:
+        adapter = bench.work / self.name / "adapter"
+        if not adapter.exists():
+            raise SystemExit(f"error: the adapter {adapter} is missing; give --work the folder in which {self.name} ran")
+        return ["--adapter", str(adapter)]
+
+    def trained_model(self, bench: Bench, trained: Row) -> list[str]:
+        """The options that name the model of an entry in the record; if no training was kept, that is the base itself."""
+        if not trained["promotions"]:
+            return ["--model", trained["model"]]
+        return ["--model", trained["model"], *self.adapter_option(bench), "--conversation", trained["conversation"]]
 
 
 class Rehearsal(Final):
@@ -139,23 +153,18 @@ class FinalTest:
         return Control(SETTINGS[self.setting].model, self.test)
 
     def model(self, bench: Bench) -> list[str]:
-        """The options that name the trained model; if no training was kept, that is the base itself."""
-        trained = required(self.final.name, by=self.name)
-        if trained.get("promotions") == 0:
-            return ["--model", trained["model"]]
-        adapter = bench.work / self.final.name / "adapter"
-        if not adapter.exists():
-            raise SystemExit(f"error: {self.name} needs the adapter {adapter}; give --work the folder in which {self.final.name} ran")
-        # A peer has no gate, and trains with the model's own chat template.
-        conversation = ["--conversation", trained["conversation"]] if "promotions" in trained else []
-        return ["--model", trained["model"], "--adapter", str(adapter), *conversation]
+        return self.final.trained_model(bench, required(self.final.name, by=self.name))
 
     def measure(self, bench: Bench) -> Row:
         verdicts = reading(bench, self.test, self.model(bench), bench.work / self.final.name, self.final.cores)
-        return {"final": self.final.name, "test": self.test.name, "control": self.control.name, "verdicts": verdicts}
+        entry = {"final": self.final.name, "test": self.test.name, "control": self.control.name, "verdicts": verdicts}
+        if (rival := self.final.rival) and self.test in rival.tests():
+            return entry | {"rival": FinalTest(rival, self.test).name}
+        return entry
 
 
-FINALS = [*(Final(setting) for setting in SETTINGS), Cloning("agent")]
+CLONING = Cloning("agent")
+FINALS = [*(Final(setting, rival=CLONING if setting == CLONING.setting else None) for setting in SETTINGS), CLONING]
 REHEARSALS = [Rehearsal(setting, time="1h") for setting in SETTINGS]
 REPLICATIONS = [Replication(setting) for setting in SETTINGS]
 FINAL_TESTS = [FinalTest(final, test) for final in [*FINALS, *REHEARSALS, *REPLICATIONS] for test in final.tests()]

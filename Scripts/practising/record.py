@@ -172,10 +172,8 @@ def final_table(entries: dict[str, Row]) -> list[str]:
         return [*start, accuracy(before["right"]), accuracy(after["right"]), *gains, *counts]
 
     rows = [row(entry["final"], entry, entries.get(entry["control"])) for entry in entries.values() if "final" in entry]
-    if practised := entries.get("agent-final-new-goals"):
-        rows.append(row("agent-final, with cloning as the control", practised, entries.get("agent-cloning-new-goals")))
-    for ours in (entry for entry in entries.values() if entry.get("final") == "instructions-one-core"):
-        rows.append(row("instructions-one-core, with TRL as the control", ours, entries.get(f"instructions-trl-tuned-{ours['test']}")))
+    for entry in (entry for entry in entries.values() if "rival" in entry):
+        rows.append(row(f"{entry['final']}, with {entry['rival']} as the control", entry, entries.get(entry["rival"])))
     return table("final | test | n | control | result | gain | gain in content | cut off in each | unscorable in each", rows)
 
 

@@ -57,6 +57,11 @@ class TunedPeer(OneCore):
         shutil.copytree(folder / f"step-{best['steps']}", folder / "adapter", dirs_exist_ok=True)
         return {"model": SETTINGS[self.setting].model, "time": self.time, "testedSteps": best["steps"]} | trained
 
+    def trained_model(self, bench: Bench, trained: Row) -> list[str]:
+        # TRL has no gate, and trains with the model's own chat template.
+        return ["--model", trained["model"], *self.adapter_option(bench)]
 
-SIDES = [OneCore(SETTING, f"{MINUTES}m"), TunedPeer(SETTING, f"{MINUTES}m")]
+
+PEER = TunedPeer(SETTING, f"{MINUTES}m")
+SIDES = [OneCore(SETTING, f"{MINUTES}m", rival=PEER), PEER]
 SIDE_TESTS = [FinalTest(side, test) for side in SIDES for test in side.tests()]
