@@ -27,8 +27,8 @@ public enum AnswerRule: String, Sendable, Hashable, Codable, CaseIterable {
     public var version: String {
         switch self {
         case .exact: "\(rawValue)/2"
-        case .stated, .choice: "\(rawValue)/3"
-        case .number, .math: "\(rawValue)/4"
+        case .stated, .choice: "\(rawValue)/4"
+        case .number, .math: "\(rawValue)/5"
         }
     }
 

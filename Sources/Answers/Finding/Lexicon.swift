@@ -190,6 +190,9 @@ enum Lexicon {
     /// Verbs that make a conditional sentence counterfactual.
     static let counterfactual: Set<String> = ["would", "wäre", "würde", "serait", "sería", "бы"]
 
+    /// Words that begin a consequence, each with the word that begins its condition.
+    static let conditions = ["then": "if", "dann": "wenn", "alors": "si", "то": "если"]
+
     /// Words that begin a reason if they follow a comma.
     static let reasonsAfterComma: Set<String> = ["as", "da"]
 

@@ -25,17 +25,19 @@ struct Passage: Sendable {
     /// The most tokens that a rule looks at on either side of a candidate, which keeps the time linear.
     static let reach = 40
 
-    init(_ text: some StringProtocol) {
+    /// - Parameter prompt: The text that this one answers. A condition that the prompt states is no supposition.
+    init(_ text: some StringProtocol, answering prompt: Passage? = nil) {
         scalars = Array(text.unicodeScalars.suffix(Self.longest))
         tokens = Token.all(in: scalars)
         let markers = tokens.count { Lexicon.englishMarkers.contains($0.text) }
         isEnglish = markers > 0 && markers * 40 >= tokens.count { $0.kind == .word }
         Lexicon.tag(&tokens, isEnglish: isEnglish)
         splitSentences()
+        let givens = Givens(prompt: tokens.contains(where: \.isCounterfactual) ? prompt : nil)
         var isRemark = false
         for index in sentences.indices {
             splitClauses(of: index)
-            markSentence(index, isRemark: &isRemark)
+            markSentence(index, givens: givens, isRemark: &isRemark)
         }
     }
 
@@ -145,7 +147,8 @@ struct Passage: Sendable {
             let isDash = token.isSign("—–-") && token.isSpaced && self[index + 1]?.isSpaced == true && self[index - 1]?.kind == .word
             let isPause =
                 token.isSign(",;") || isDash || token.isSign(":") && self[index + 1].map { $0.kind == .number && !$0.isSpaced } != true
-            if depth == 0 && (isPause || token.has([.reason, .conclusion, .contrast]) && !token.continuesEntry) {
+            let isLink = token.has([.reason, .conclusion, .contrast]) && !token.continuesEntry
+            if depth == 0 && (isPause || isLink || standing == .unasserted && beginsConsequence(at: index, in: range)) {
                 if index > start { clauses.append(start..<index) }
                 // `Maybe, Oslo` stays a guess.
                 let isGuess = index > start && tokens[start..<index].suffix(3).allSatisfy { $0.has(.doubt) }
@@ -160,6 +163,12 @@ struct Passage: Sendable {
         clauses.append(start..<range.upperBound)
     }
 
+    /// Whether a token is the `then` of a sentence that begins with `if`; after `and` it only continues the condition.
+    private func beginsConsequence(at index: Int, in sentence: Range<Int>) -> Bool {
+        guard let opening = Lexicon.conditions[tokens[index].text], self[index - 1]?.has(.and) == false else { return false }
+        return tokens[sentence].prefix(Self.reach).first { $0.kind != .sign }?.text == opening
+    }
+
     /// Whether a sentence begins with the heading of a check or an explanation.
     private func announcesRemark(_ range: Range<Int>) -> Bool {
         let heading = tokens[range].prefix(8).prefix { !$0.isSign(":,") && $0.kind != .number }
@@ -169,7 +178,7 @@ struct Passage: Sendable {
     /// Marks questions, courtesies, remarks, corrections and objections.
     ///
     /// - Parameter isRemark: Whether a check or explanation is under way. It lasts until a conclusion or a correction.
-    private mutating func markSentence(_ index: Int, isRemark: inout Bool) {
+    private mutating func markSentence(_ index: Int, givens: Givens, isRemark: inout Bool) {
         let sentence = sentences[index], range = sentence.tokens, words = words(in: range)
         let parts = clauses[tokens[range.lowerBound].clause...].map { (range: $0, words: self.words(in: $0)) }
         for part in parts {
@@ -189,7 +198,8 @@ struct Passage: Sendable {
         }
         if words.first?.has([.conclusion, .answer]) == true { isRemark = false }
         if index > 0 && announcesRemark(range) { isRemark = true }
-        let isCounterfactual = words.first?.has(.doubt) == true && words.contains { Lexicon.counterfactual.contains($0.text) }
+        let isSupposition = words.first?.has(.doubt) == true && words.contains(where: \.isCounterfactual)
+        let isCounterfactual = isSupposition && !givens.includeCondition(of: parts.map(\.words))
         // `That makes 42, right?` asks for assent only.
         let isTag = parts.count > 1 && parts[parts.count - 1].words.map { $0.has(.right) } == [true]
         let isCourtesy = words.first?.has(.courtesy) == true && (parts.count == 1 || parts[0].words.count > 2)

@@ -3,7 +3,7 @@
 /// Each verifier finds its candidates (numbers, letters, the row's words) in a file of its own. The same rules apply to all of them:
 ///
 /// 1. A candidate counts only if the response asserts it. It does not count in a question or a supposition, or if it is negated or taken
-///    back.
+///    back. What follows from a condition of the question is asserted, as in `If the book had 576 pages, he would take 72 days`.
 /// 2. A candidate inside a justification, a check or an explanation counts only if there is no other candidate.
 /// 3. Candidates that are joined by `or`, `and` or commas form a list, and none of them counts as the answer.
 /// 4. Words and numbers that only repeat the question are not an answer.
@@ -18,7 +18,7 @@ struct ProseAnswer {
 
     init(_ response: String, to prompt: String) {
         let prompt = Passage(prompt)
-        (self.response, self.prompt) = (Passage(response), prompt)
+        (self.response, self.prompt) = (Passage(response, answering: prompt), prompt)
         let instruction = prompt.sentences.first { prompt.tokens[$0.tokens].count { $0.kind == .word } >= 3 }
         question = (prompt.sentences.last(where: \.isQuestion) ?? instruction ?? prompt.sentences.first)?.tokens ?? 0..<0
         asked = Set(prompt.tokens[question].filter(\.isContent).map(\.stem))

@@ -39,6 +39,9 @@ struct Token: Sendable {
     /// A capital letter other than `I` may name a choice, so it is content. So is `negative`, which is more often a label than a sign.
     var isContent: Bool { kind != .sign && (role.isSubset(of: .minus) || isCapital && text.utf8.count == 1 && text != "i") }
 
+    /// Whether it is a verb such as `would`, which may make a conditional sentence counterfactual.
+    var isCounterfactual: Bool { Lexicon.counterfactual.contains(text) }
+
     /// Whether it is a character of a script that does not separate words.
     var isUnspacedScript: Bool { kind == .word && text.unicodeScalars.first?.isUnspacedScript == true }
 

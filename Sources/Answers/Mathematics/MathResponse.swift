@@ -26,7 +26,7 @@ package enum MathResponse {
             }
             if found != nil || mark.form != .announcement || mark.content.isEmpty { return found.map { ($0, .marked) } }
         }
-        var rest = Array(Passage(response).statement.utf8)[...]
+        var rest = Array(Passage(response, answering: Passage(question)).statement.utf8)[...]
         // A last line may define a variable.
         if let legend = rest.endOfLast("\nwhere "), !trimmed(rest[legend...]).contains(UInt8(ascii: "\n")) {
             rest = rest[..<(legend - "where ".utf8.count)]
@@ -105,7 +105,7 @@ package enum MathResponse {
         if case .words? = whole.value { return MathSentence.answer(behindVerbOf: line) ?? (isAlone ? whole : nil) }
         if whole.isReadable { return whole }
         if !Passage(text.text).refuses {
-            let said = MathSentence.sentences(of: line)
+            let said = MathSentence.sentences(of: line, to: question)
             // A line of words is read from its end, sentence by sentence.
             for sentence in said.suffix(3).reversed() where said.count > 1 {
                 guard let answer = MathSentence.answer(in: sentence, to: question), answer.isReadable else {

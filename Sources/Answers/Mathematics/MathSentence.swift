@@ -13,8 +13,8 @@ import Texts
 /// A line that rejects its own candidate states nothing: `It could be 45, but that is wrong.`
 enum MathSentence {
     /// The sentences of a line that state something, up to a check of the answer.
-    static func sentences(of line: String) -> [String] {
-        let passage = Passage(line)
+    static func sentences(of line: String, to question: String) -> [String] {
+        let passage = Passage(line, answering: Passage(question))
         return passage.sentences.filter { passage.tokens[$0.tokens].contains { $0.standing == .asserted || $0.standing == .withdrawn } }
             .map { passage.text(of: $0.tokens) }
     }

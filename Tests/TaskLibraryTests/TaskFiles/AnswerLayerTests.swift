@@ -30,7 +30,7 @@ struct AnswerLayerTests {
     @Test("the suffix is part of the name and the version")
     func names() throws {
         let verifier = try #require(AnswerVerifier(name: "number:marked"))
-        #expect(verifier.name == "number:marked" && verifier.version == "number:marked/4")
+        #expect(verifier.name == "number:marked" && verifier.version == "number:marked/5")
         #expect(VerifierName("math:marked")?.kind == AnswerVerifier.self)
         #expect(VerifierName("exact:marked")?.description == nil && VerifierName("number:prose")?.description == nil)
     }

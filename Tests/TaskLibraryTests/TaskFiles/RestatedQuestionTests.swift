@@ -43,6 +43,8 @@ struct RestatedQuestionTests {
             ("Wer schrieb den Roman „Der Prozess“?", "Franz Kafka", "Der Roman „Der Prozess“ wurde von Franz Kafka geschrieben."),
             ("中国的首都是哪里？", "北京", "中国的首都是北京。"), ("Which fruit?", "🍎", "🍎"),
             ("What is the capital of France?", "The capital of France is Paris.", "The capital of France is Paris."),
+            ("If she mixes blue and yellow, which colour does she get?", "green", "If she mixes blue and yellow, she would get green."),
+            ("If she mixes blue and yellow, which colour does she get?", "green", "If she mixes blue and yellow then she gets green."),
         ])
     func right(question: String, answer: String, response: String) throws {
         #expect(try isRight(response, to: question, answer: answer))
@@ -59,6 +61,7 @@ struct RestatedQuestionTests {
             ("What is the capital of France?", "Paris", "The capital of France is Paris or Lyon."),
             ("What is the capital of France?", "Paris", "Some say that the capital of France is Paris. The capital of France is Lyon."),
             ("What is the capital of France?", "Paris", "If the capital of France is Paris, I would know it."),
+            ("If she mixes blue and yellow, which colour does she get?", "orange", "If she mixes red and yellow, she would get orange."),
             ("What is the capital of France?", "France", "The capital of France is France's largest city."),
             ("What is the capital of France?", "Paris", "Paris is a city in France."),
             ("Which of these is not a fish: shark, dolphin?", "shark", "The shark is a fish."),

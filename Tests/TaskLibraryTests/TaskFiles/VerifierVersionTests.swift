@@ -7,18 +7,18 @@ import Testing
 struct VerifierVersionTests {
     /// The hash of each version's verdicts on the labelled responses in Tests/Verdicts.
     private static let pins = [
-        "answer/3": "f9559a31bce8",
-        "answer:marked/3": "ed436d9e862e",
-        "choice/3": "a09542f60a29",
-        "choice:marked/3": "653d0c75c605",
+        "answer/4": "f9559a31bce8",
+        "answer:marked/4": "ed436d9e862e",
+        "choice/4": "a09542f60a29",
+        "choice:marked/4": "653d0c75c605",
         "exact/2": "d8a01d51982f",
         "json-schema/2": "a80faf3be39d",
         "json/1": "5cd3d1b883fa",
         "label/1": "1a71797cab8e",
-        "math/4": "c42dae533c71",
-        "math:marked/4": "27266b7c6485",
-        "number/4": "07fb2b55b1ba",
-        "number:marked/4": "f29a1da9674c",
+        "math/5": "c42dae533c71",
+        "math:marked/5": "27266b7c6485",
+        "number/5": "07fb2b55b1ba",
+        "number:marked/5": "f29a1da9674c",
         "regex/2": "f16281ede836",
     ]
 
