@@ -55,10 +55,16 @@ class PeerTrial:
         return {"cores": self.cores, "precision": trained["precision"], "base": base, "checkpoints": checkpoints}
 
 
+def trl_options(name: str) -> tuple[str, ...]:
+    """The options of trl_grpo.py that the name of a trial states."""
+    if not (match := NAME.fullmatch(name)):
+        raise ValueError(f"'{name}' does not have the form {FORM}")
+    options = [f"--{key}={match[key]}" for key in ("rate", "problems", "seed") if match[key]]
+    return (*options, "--continuous") if match["continuous"] else tuple(options)
+
+
 def peer_trial(name: str) -> PeerTrial | None:
     """The trial with this name; None if the name has another form."""
     if not (match := NAME.fullmatch(name)):
         return None
-    options = [f"--{key}={match[key]}" for key in ("rate", "problems", "seed") if match[key]]
-    options += ["--continuous"] if match["continuous"] else []
-    return PeerTrial(name, match["setting"], int(match["minutes"]), int(match["cores"] or 1), tuple(options))
+    return PeerTrial(name, match["setting"], int(match["minutes"]), int(match["cores"] or 1), trl_options(name))

@@ -8,15 +8,15 @@ from improving.jobs import Row
 
 from .experiments import Bench
 from .finals import Final, FinalTest
-from .peer import PeerTrial
+from .peer import PeerTrial, trl_options
 from .record import required
 from .settings import SETTINGS
 from .tests import TESTS, Test
 
 SETTING = "instructions"
 MINUTES = 120
-# The learning rates that TRL tries, each for this many minutes.
-RATES, TUNING_MINUTES = ("1e-5", "3e-5", "1e-4", "3e-4"), 30
+# The trials from which TRL's settings are chosen.
+TUNING = [f"{SETTING}-trl-{ending}" for ending in ("3e-5-30m", "3e-5-30m-1problems-continuous", "1e-4-30m", "3e-4-30m-continuous")]
 
 
 @dataclass(frozen=True)
@@ -34,20 +34,19 @@ class OneCore(Final):
 
 
 class TunedPeer(OneCore):
-    """TRL's GRPO at the learning rate whose trial had the most validation rows right."""
+    """TRL's GRPO with the settings of the trial that had the most validation rows right."""
 
     @property
     def name(self) -> str:
         return f"{self.setting}-trl-tuned"
 
-    def validation_score(self, rate: str) -> int:
-        trial = required(f"{self.setting}-trl-{rate}-{TUNING_MINUTES}m", by=self.name)
-        return str(trial["checkpoints"][-1]["right"]).count("1")
+    def validation_score(self, trial: str) -> int:
+        return str(required(trial, by=self.name)["checkpoints"][-1]["right"]).count("1")
 
     def train(self, bench: Bench, folder: Path) -> Row:
-        rate = max(RATES, key=self.validation_score)
-        trial = PeerTrial(self.name, self.setting, MINUTES, self.cores, (f"--rate={rate}",))
-        return {"rate": rate} | trial.measure(bench)
+        best = max(TUNING, key=self.validation_score)
+        trial = PeerTrial(self.name, self.setting, MINUTES, self.cores, trl_options(best))
+        return {"tunedBy": best} | trial.measure(bench)
 
     def measure(self, bench: Bench) -> Row:
         folder = bench.work / self.name
