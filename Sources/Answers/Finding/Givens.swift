@@ -1,8 +1,8 @@
-/// What a response may take as given: the statements of its prompt.
+/// The statements of a prompt, which a response may use as premises.
 ///
 /// `If the book had 576 pages, he would take 72 days` is a step of the solution if the prompt has that condition, and else an aside.
 struct Givens {
-    /// What a sentence or clause says, without the order of its words.
+    /// A sentence or clause as a set of content words, and whether it is negated.
     private struct Statement {
         let terms: Set<String>
         let isNegated: Bool
@@ -32,7 +32,7 @@ struct Givens {
         return include(Statement(first)) && further.allSatisfy { include(Statement($0)) }
     }
 
-    /// One term is too little to tell.
+    /// Whether one sentence of the prompt has all terms of a statement; a single term could match by chance, so it does not count.
     private func include(_ said: Statement) -> Bool {
         said.terms.count > 1 && statements.contains { $0.isNegated == said.isNegated && said.terms.isSubset(of: $0.terms) }
     }
