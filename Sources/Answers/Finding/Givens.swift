@@ -1,6 +1,6 @@
 /// The statements of a prompt, which a response may use as premises.
 ///
-/// `If the book had 576 pages, he would take 72 days` is a step of the solution if the prompt has that condition, and else an aside.
+/// `If the tank held 90 litres, it would last 6 days` is a step of the solution if the prompt has that condition, and else an aside.
 struct Givens {
     /// A sentence or clause as a set of content words, and whether it is negated.
     private struct Statement {

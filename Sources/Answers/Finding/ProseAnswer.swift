@@ -3,7 +3,7 @@
 /// Each verifier finds its candidates (numbers, letters, the row's words) in a file of its own. The same rules apply to all of them:
 ///
 /// 1. A candidate counts only if the response asserts it. It does not count in a question or a supposition, or if it is negated or taken
-///    back. What follows from a condition of the question is asserted, as in `If the book had 576 pages, he would take 72 days`.
+///    back. What follows from a condition of the question is asserted, as in `If the tank held 90 litres, it would last 6 days`.
 /// 2. A candidate inside a justification, a check or an explanation counts only if there is no other candidate.
 /// 3. Candidates that are joined by `or`, `and` or commas form a list, and none of them counts as the answer.
 /// 4. Words and numbers that only repeat the question are not an answer.
